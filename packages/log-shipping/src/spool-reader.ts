@@ -1,5 +1,5 @@
 import { closeSync, mkdirSync, openSync, readFileSync, readSync, rmSync, writeFileSync } from 'node:fs';
-import { countLines, NEWLINE, positionFile, type Segment, segmentsIn } from './lines.ts';
+import { bytesOf, countLines, NEWLINE, positionFile, type Segment, segmentsIn } from './lines.ts';
 
 const FIRST_READ_BYTES = 65_536;
 
@@ -16,8 +16,8 @@ export interface Batch {
 export class SpoolReader {
   readonly #folder: string;
   #confirmed: number;
+  /** The number after that of the last line that was read. */
   #next: number;
-  #missing = 0;
   #open: (Segment & { readonly fd: number; offset: number }) | undefined;
   #buffer = Buffer.allocUnsafe(FIRST_READ_BYTES);
 
@@ -34,10 +34,11 @@ export class SpoolReader {
       const newer = this.#segments().find(({ first }) => first > (this.#open?.first ?? -1));
       if (this.#open) {
         const records = this.#readOpen(this.#open);
-        if (records.length > 0) return this.#batch(records);
+        if (records.length > 0) return this.#batch(this.#open, records);
       }
       if (!newer) return undefined;
       this.#enter(newer);
+      if (this.#next === this.#confirmed) this.#removeDelivered();
     }
   }
 
@@ -47,9 +48,7 @@ export class SpoolReader {
     this.#confirmed = this.#next;
     // Overwrites a text of the same length, which works on a full disk.
     writePosition(this.#folder, this.#next, 'r+');
-    for (const { first, path } of this.#segments()) {
-      if (this.#open && first < this.#open.first) rmSync(path, { force: true });
-    }
+    this.#removeDelivered();
   }
 
   /** Goes back to the first line that was not confirmed. @returns how many lines will be read again */
@@ -57,22 +56,28 @@ export class SpoolReader {
     const again = this.#next - this.#confirmed;
     this.#close();
     this.#next = this.#confirmed;
-    this.#missing = 0;
     return again;
   }
 
   /** The number of lines that the collector is not known to have. */
   waiting(): number {
-    const last = this.#segments().at(-1);
+    const last = this.#segments().findLast((segment) => bytesOf(segment) > 0);
     if (!last) return 0;
     return Math.max(0, last.first + countLines(readFileSync(last.path)) - this.#confirmed);
   }
 
-  #batch(records: readonly Buffer[]): Batch {
-    const batch = { first: this.#next, records, missing: this.#missing };
-    this.#missing = 0;
-    this.#next += records.length;
-    return batch;
+  #batch(segment: Segment, records: readonly Buffer[]): Batch {
+    const first = Math.max(this.#next, segment.first);
+    const missing = first - this.#next;
+    this.#next = first + records.length;
+    return { first, records, missing };
+  }
+
+  /** Removes the segments before the open one, when the collector has all lines that were read. */
+  #removeDelivered(): void {
+    for (const { first, path } of this.#segments()) {
+      if (this.#open && first < this.#open.first) rmSync(path, { force: true });
+    }
   }
 
   /** Opens the newest segment that begins at or before the next line; without one, the next newer segment. */
@@ -84,12 +89,7 @@ export class SpoolReader {
     // The writer has just removed it: another one is found next time.
     if (fd === undefined) return;
     this.#open = { ...chosen, fd, offset: 0 };
-    if (chosen.first >= this.#next) {
-      this.#missing += chosen.first - this.#next;
-      this.#next = chosen.first;
-      return;
-    }
-    this.#skip(this.#open, this.#next - chosen.first);
+    if (chosen.first < this.#next) this.#skip(this.#open, this.#next - chosen.first);
   }
 
   #skip(open: { readonly fd: number; offset: number }, lines: number): void {

@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { lineOf, recordsOf, segmentsIn } from './lines.ts';
+import { lineOf, recordsOf, segmentPath, segmentsIn } from './lines.ts';
 import { Spool } from './spool.ts';
 import { SpoolReader } from './spool-reader.ts';
 
@@ -119,6 +119,22 @@ describe('a spool', () => {
     reader.confirm();
     expect(segmentsIn(folder)).toHaveLength(1);
     expect(reader.waiting()).toBe(0);
+  });
+
+  it('makes room on a full disk, where the last segment is empty, and still counts the lost lines', () => {
+    append(open().spool, 'a', 'b');
+    const reader = new SpoolReader(folder);
+    readAll(reader);
+    reader.confirm();
+    writeFileSync(segmentPath(folder, 10), '');
+    expect(reader.read()).toBeUndefined();
+    expect(segmentsIn(folder).map(({ first }) => first)).toEqual([10]);
+    expect(reader.waiting()).toBe(0);
+
+    append(open().spool, 'c');
+    readAll(reader);
+    reader.rewind();
+    expect(readAll(reader)).toEqual({ texts: ['c'], missing: 7 });
   });
 
   it('never throws when it cannot write', () => {

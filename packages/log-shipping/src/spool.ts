@@ -1,21 +1,8 @@
-import {
-  closeSync,
-  ftruncateSync,
-  mkdirSync,
-  openSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  unlinkSync,
-  writeSync,
-} from 'node:fs';
-import { countLines, endedMark, NEWLINE, segmentPath, segmentsIn } from './lines.ts';
+import { closeSync, ftruncateSync, mkdirSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs';
+import { bytesOf, countLines, endedMark, NEWLINE, segmentPath, segmentsIn } from './lines.ts';
 
 /** The limit is divided into this many segments. The oldest ones are removed for a new one. */
 const SEGMENTS = 8;
-
-/** The pause after a failed write, so that a full disk does not delay each line. */
-const RETRY_MS = 1000;
 
 /** The problems of a spool that are logged. */
 export type Problem = { readonly kind: 'full' } | { readonly kind: 'failed'; readonly error: Error };
@@ -31,7 +18,6 @@ export class Spool {
   readonly #onProblem: (problem: Problem) => void;
   #next = 1;
   #open: { readonly fd: number; bytes: number } | undefined;
-  #retryAt = 0;
   #problem: Problem['kind'] | undefined;
 
   /** `onProblem` is called once until the problem is over. */
@@ -53,12 +39,10 @@ export class Spool {
   /** @param records as `recordsOf` returns them */
   append(records: Buffer): void {
     for (const part of partsOf(records, this.#segmentBytes)) {
-      if (performance.now() >= this.#retryAt) {
-        try {
-          this.#write(part);
-        } catch (error) {
-          this.#failed(error as Error);
-        }
+      try {
+        this.#write(part);
+      } catch (error) {
+        this.#failed(error as Error);
       }
       this.#next += countLines(part);
     }
@@ -84,6 +68,8 @@ export class Spool {
     } catch (error) {
       // A part of these lines would be taken for a whole.
       ftruncateSync(fd, bytes);
+      // The shipper makes room, but removes only segments that have a successor.
+      if (bytes > 0) closeSync(openSync(segmentPath(this.#folder, this.#next), 'w', 0o600));
       throw error;
     }
     this.#open.bytes += records.length;
@@ -91,25 +77,27 @@ export class Spool {
   }
 
   #newSegment(): { fd: number; bytes: number } {
-    const segments = segmentsIn(this.#folder).map(({ path }) => ({ path, bytes: statSync(path).size }));
+    const segments = segmentsIn(this.#folder).map((segment) => ({ ...segment, bytes: bytesOf(segment) }));
     let kept = segments.reduce((sum, { bytes }) => sum + bytes, 0);
     // Room for the new segment, and for a removed one that the shipper may still have open.
     const room = this.#limitBytes - 2 * this.#segmentBytes;
     const isFull = kept > room;
     for (const { path, bytes } of segments) {
       if (kept <= room) break;
-      unlinkSync(path);
+      rmSync(path, { force: true });
       kept -= bytes;
     }
     if (!isFull && this.#problem === 'full') this.#problem = undefined;
     const fd = openSync(segmentPath(this.#folder, this.#next), 'w', 0o600);
+    // A full disk leaves an empty one at each attempt.
+    const last = segments.at(-1);
+    if (last?.bytes === 0 && last.first < this.#next) rmSync(last.path, { force: true });
     if (isFull) this.#report({ kind: 'full' });
     return { fd, bytes: 0 };
   }
 
   #failed(error: Error): void {
     this.#close();
-    this.#retryAt = performance.now() + RETRY_MS;
     this.#report({ kind: 'failed', error });
   }
 
