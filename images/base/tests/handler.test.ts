@@ -1,7 +1,10 @@
 import { AMPLE_TIME, Stage, type TestContainer, until } from '@rollcall/testkit';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-/** Fails to load while /tmp/broken exists. With /tmp/slow it loads only when /tmp/go exists. Logs its drain. */
+/**
+ * Fails to load while /tmp/broken exists. With /tmp/slow it loads only when /tmp/go exists. Logs its drain, and does not
+ * end while /tmp/slow-end exists.
+ */
 const ROLE = `
 import { existsSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -19,6 +22,9 @@ export default defineHandler({
   start: ({ log }) => ({
     drain: async () => log.info('the role drains'),
     undrain: async () => undefined,
+    close: async () => {
+      while (existsSync('/tmp/slow-end')) await sleep(10);
+    },
   }),
 });
 `;
@@ -65,4 +71,31 @@ it('a stop during the load of the role still drains it', async () => {
   await node.exec(['touch', '/tmp/go']);
   expect(await stopped).toBe(0);
   expect(await node.logs()).toContain('the role drains');
+});
+
+describe('a handler that has not ended with the time of its drain', () => {
+  async function startSlowToEnd(stopSeconds: string) {
+    const slow = await stage.run({
+      image: 'rollcall/base',
+      env: { ROLLCALL_DRAIN_SECONDS: '1', ROLLCALL_STOP_SECONDS: stopSeconds },
+      files: { '/opt/rollcall/role/index.js': ROLE },
+    });
+    await until('the agent to run', async () => (await slow.logs()).includes('connected to the Serf agent'));
+    await slow.exec(['touch', '/tmp/slow-end']);
+    return slow;
+  }
+
+  it('may end while the other services do', async () => {
+    const slow = await startSlowToEnd('600');
+    const stopped = slow.stop({ timeoutSeconds: 900 });
+    await until('the agent to end', async () => (await slow.logs()).includes('Gracefully shutting down'));
+    await slow.exec(['rm', '/tmp/slow-end']);
+    expect(await stopped, await slow.logs()).toBe(0);
+  });
+
+  it('is killed when their time is over, too', async () => {
+    const slow = await startSlowToEnd('1');
+    expect(await slow.stop({ timeoutSeconds: 900 })).toBe(70);
+    expect(await slow.logs()).toContain('handler: not down within 1050 ms of overtime, killed\n');
+  });
 });

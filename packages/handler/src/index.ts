@@ -12,7 +12,7 @@ export {
   type Role,
   type RunningRole,
 } from './role.ts';
-export { nodeServices, servicesOf } from './services.ts';
+export { drainingStop, nodeServices, servicesOf } from './services.ts';
 export { settings } from './settings.ts';
 export type { MemberStatusLine, NodeStatus, Phase } from './status.ts';
 export { steadyNow } from './steady-now.ts';

@@ -1,5 +1,5 @@
 import { SHIPPER, WRITER } from '@rollcall/log-shipping';
-import { defineService, PROGRAMS, type Service, type StopLimit } from '@rollcall/supervision';
+import { defineService, PROGRAMS, type Service, type Stop, type StopLimit } from '@rollcall/supervision';
 import { AGENT_FILE, LOG_SHIPPING_FILE } from './paths.ts';
 import type { Role } from './role.ts';
 import { settings } from './settings.ts';
@@ -21,6 +21,21 @@ const STOP_LIMIT: StopLimit = {
   extraMs: 50,
 };
 
+/**
+ * The stop of a service that drains. It may use all of the drain's time, so it has until the others have to be down for its own
+ * end: on a busy machine that takes seconds.
+ */
+export const drainingStop: Stop = {
+  order: 1,
+  limitMs: {
+    secondsVariable: settings.drainSeconds.name,
+    defaultSeconds: settings.drainSeconds.fallback,
+    // The signal takes a moment to reach it.
+    extraMs: 400,
+  },
+  overtimeMs: STOP_LIMIT,
+};
+
 /** They end in the container's own time: this is for one that hangs. */
 const LOGS_STOP_MS = 60_000;
 
@@ -35,16 +50,7 @@ export const nodeServices: readonly Service[] = [
     command: [NODE, HANDLER_MAIN],
     isNodePart: true,
     readiness: { by: 'notification', fd: 3 },
-    stop: {
-      signal: 'SIGTERM',
-      order: 1,
-      limitMs: {
-        secondsVariable: settings.drainSeconds.name,
-        defaultSeconds: settings.drainSeconds.fallback,
-        // For the handler itself, around a drain that takes all of its budget.
-        extraMs: 400,
-      },
-    },
+    stop: drainingStop,
     log: 'json',
   }),
   defineService({

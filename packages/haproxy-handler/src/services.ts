@@ -1,4 +1,4 @@
-import { settings } from '@rollcall/handler';
+import { drainingStop } from '@rollcall/handler';
 import { defineService, type Service } from '@rollcall/supervision';
 import { CONFIGURATION_FILE, MASTER_SOCKET, UP_TO_DATE_MARK } from './paths.ts';
 
@@ -19,15 +19,7 @@ export const services: readonly Service[] = [
     },
     // SIGUSR1 completes the requests in flight. The handler has the same order: it ends HAProxy when nothing is in
     // flight, as idle connections would keep it running until the limit.
-    stop: {
-      signal: 'SIGUSR1',
-      order: 1,
-      limitMs: {
-        secondsVariable: settings.drainSeconds.name,
-        defaultSeconds: settings.drainSeconds.fallback,
-        extraMs: 400,
-      },
-    },
+    stop: { ...drainingStop, signal: 'SIGUSR1' },
     restart: { backoff: { deaths: 10, withinSeconds: 20, forSeconds: 5 } },
     log: 'mixed',
   }),

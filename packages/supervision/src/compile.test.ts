@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { compile, compileScandir } from './compile.ts';
-import type { Service } from './service.ts';
+import type { Service, Stop } from './service.ts';
 import { limitProgram } from './stop-sequence.ts';
 
 const compiled = (part: Partial<Service> = {}) =>
@@ -139,22 +139,31 @@ describe("a user's app", () => {
 });
 
 describe('the stop of compiled services', () => {
+  const service = (name: string, stop: Stop = {}): Service => ({
+    name,
+    command: ['x'],
+    stop: { limitMs: 100, ...stop },
+  });
+  const stepsOf = (...services: Service[]) =>
+    [...(contentOf(compile(services), '.s6-svscan/SIGTERM') ?? '').matchAll(/-o 0 step \{ (.+?) \}/g)].map(
+      ([, steps]) => steps,
+    );
+
   it('goes by ascending order, those of one order together', () => {
-    const service = (name: string, order?: number): Service => ({
-      name,
-      command: ['x'],
-      stop: { limitMs: 100, ...(order !== undefined && { order }) },
-    });
-    const scandir = compile([
-      service('last', 10),
-      service('unsaid'),
-      service('first', 1),
-      service('second', 2),
-    ]);
-    const groups = [
-      ...(contentOf(scandir, '.s6-svscan/SIGTERM') ?? '').matchAll(/-o 0 service \{ (.+?) \}/g),
-    ];
-    expect(groups.map(([, names]) => names)).toEqual(['first', 'unsaid second', 'last']);
+    expect(
+      stepsOf(
+        service('last', { order: 10 }),
+        service('unsaid'),
+        service('first', { order: 1 }),
+        service('second', { order: 2 }),
+      ),
+    ).toEqual(['first:stop', 'unsaid:stop second:stop', 'last:stop']);
+  });
+
+  it('has the overtime of a service beside the next order, or at the end', () => {
+    expect(
+      stepsOf(service('first', { order: 1, overtimeMs: 100 }), service('second', { overtimeMs: 100 })),
+    ).toEqual(['first:stop', 'second:stop first:overtime', 'second:overtime']);
   });
 
   it('is the same for every signal that asks for it', () => {

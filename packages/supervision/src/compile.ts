@@ -5,7 +5,7 @@ import { endGroupScript, finishScript } from './finish.ts';
 import { LINES, logScript, type Output, outputBeside } from './log.ts';
 import { checkScript, runScript } from './run.ts';
 import { backoffOf, type Service, WAITS } from './service.ts';
-import { containerScripts, stopScript } from './stop-sequence.ts';
+import { containerScripts, stopScripts } from './stop-sequence.ts';
 import { checkStopTime } from './stop-time.ts';
 
 export interface ScandirFile {
@@ -74,7 +74,7 @@ function serviceDirectory(service: Service, all: readonly Service[]): Record<str
     ...outputFiles(service, all),
     ...(service.waits && { down: setting(''), [WAITS]: setting('') }),
     'down-signal': setting(stop?.signal ?? 'SIGTERM'),
-    'data/stop': script(stopScript(service)),
+    ...Object.fromEntries(Object.entries(stopScripts(service)).map(([path, text]) => [path, script(text)])),
     'data/end-group': script(endGroupScript),
     ...(readiness?.by === 'check' && { 'data/check': script(checkScript(service, readiness.command)) }),
     ...(readiness && { 'notification-fd': setting(readiness.by === 'check' ? CHECK_FD : readiness.fd) }),

@@ -37,6 +37,8 @@ describe('a service', () => {
     ['readiness.everyMs', { readiness: { by: 'check', command: ['true'], everyMs: 0 } }],
     ['stop.order', { stop: { order: 1.5 } }],
     ['stop.limitMs', { stop: { limitMs: 0 } }],
+    ['stop.overtimeMs', { stop: { overtimeMs: 0 } }],
+    ['stop.overtimeMs', { stop: { order: 'last', overtimeMs: 1 } }],
     [
       'stop.limitMs.secondsVariable',
       { stop: { limitMs: { secondsVariable: '', defaultSeconds: 1, extraMs: 1 } } },

@@ -33,6 +33,11 @@ export interface Stop {
   /** After this time the service's process group is killed. Default 3,000 ms. */
   readonly limitMs?: StopLimit;
   /**
+   * For a service that may use all of its limit for its work: then the next order begins, and the service has this time beside it
+   * to end, before it is killed.
+   */
+  readonly overtimeMs?: StopLimit;
+  /**
    * Services stop in ascending order, those of the same order together. Default 2, which leaves room for services that have to
    * stop first. `last`: after all others, while their last lines are still on the way, in the time that the container has left.
    */
@@ -152,18 +157,23 @@ function* readinessProblems(readiness: Readiness | undefined): Generator<string,
   }
 }
 
-function* stopProblems({ limitMs, order }: Stop = {}): Generator<string, undefined> {
+function* stopProblems({ limitMs, overtimeMs, order }: Stop = {}): Generator<string, undefined> {
   if (order !== undefined && order !== 'last' && !isWhole(order, 0)) {
     yield 'stop.order must be 0 or more, whole, or "last"';
   }
-  if (typeof limitMs === 'number') {
-    if (!isWhole(limitMs, 1)) yield 'stop.limitMs must be 1 ms or more, whole';
-  } else if (limitMs) {
-    if (!variableName.test(limitMs.secondsVariable))
-      yield 'stop.limitMs.secondsVariable must name a variable';
-    if (!isWhole(limitMs.defaultSeconds, 0)) yield 'stop.limitMs.defaultSeconds must be 0 or more, whole';
+  if (order === 'last' && overtimeMs !== undefined) yield 'stop.overtimeMs needs an order other than "last"';
+  yield* limitProblems('stop.limitMs', limitMs);
+  yield* limitProblems('stop.overtimeMs', overtimeMs);
+}
+
+function* limitProblems(field: string, limit: StopLimit | undefined): Generator<string, undefined> {
+  if (typeof limit === 'number') {
+    if (!isWhole(limit, 1)) yield `${field} must be 1 ms or more, whole`;
+  } else if (limit) {
+    if (!variableName.test(limit.secondsVariable)) yield `${field}.secondsVariable must name a variable`;
+    if (!isWhole(limit.defaultSeconds, 0)) yield `${field}.defaultSeconds must be 0 or more, whole`;
     // For s6, 0 is no limit.
-    if (!isWhole(limitMs.extraMs, 1, 999)) yield 'stop.limitMs.extraMs must be from 1 to 999 ms, whole';
+    if (!isWhole(limit.extraMs, 1, 999)) yield `${field}.extraMs must be from 1 to 999 ms, whole`;
   }
 }
 

@@ -1,6 +1,6 @@
 import { PROGRAMS, ref, SCRIPT, word } from './execline.ts';
 import { type Service, type StopLimit, WAITS } from './service.ts';
-import { DEFAULT_STOP_LIMIT_MS, stopOrders } from './stop-time.ts';
+import { stopOrders, stopStep } from './stop-time.ts';
 
 /** EX_SOFTWARE of sysexits.h: something had to be killed. */
 const EXIT_KILLED = 70;
@@ -9,22 +9,33 @@ const EXIT_KILLED = 70;
 const LAST_LINES_SECONDS = '0.5';
 
 /**
- * The script that stops one service; run in its service directory. Exits with 1 when the service had to be killed, with its
- * process group. `-D` makes the file `down`, by which `finish` knows that this is not a death, and this script that the
- * service was asked to end before: many take a second signal for a wish to end at once.
+ * The scripts that stop one service, by their paths; run in its service directory, one after the other. The last one exits with 1
+ * when the service had to be killed, with its process group. `-D` makes the file `down`, by which `finish` knows that this is not
+ * a death, and `stop` that the service was asked to end before: many take a second signal for a wish to end at once.
  */
-export function stopScript({ name, stop, waits }: Service): string {
-  return `${SCRIPT}
-# Stops the service ${name}.
+export function stopScripts(service: Service): Record<string, string> {
+  const { name, stop, waits } = service;
+  const script = (what: string, limit: StopLimit, ask: string, afterLimit: string) => `${SCRIPT}
+# ${what}
 ifelse -n { s6-svok . } { exit 0 }
-${limitLines(stop?.limitMs ?? DEFAULT_STOP_LIMIT_MS)}
-${waits ? NEVER_START : ''}foreground { if -n { eltest -e down } s6-svc -D . }
-ifelse { redirfd -w 2 /dev/null s6-svwait -D -t \${limit} . } { exit 0 }
-foreground { fdmove -c 1 2 echo "${name}: not down within \${limit} ms of being asked to stop, killed" }
+${limitLines(limit)}
+${ask}ifelse { redirfd -w 2 /dev/null s6-svwait -D -t \${limit} . } { exit 0 }
+${afterLimit}
+`;
+  const kill = (
+    since: string,
+  ) => `foreground { fdmove -c 1 2 echo "${name}: not down within \${limit} ms of ${since}, killed" }
 foreground { s6-svc -K . }
 foreground { s6-svwait -D -t 1000 . }
-exit 1
-`;
+exit 1`;
+  const ask = `${waits ? NEVER_START : ''}foreground { if -n { eltest -e down } s6-svc -D . }\n`;
+  const first = (afterLimit: string) =>
+    script(`Stops the service ${name}.`, stopStep(service).limit, ask, afterLimit);
+  if (stop?.overtimeMs === undefined) return { 'data/stop': first(kill('being asked to stop')) };
+  return {
+    'data/stop': first('exit 0'),
+    'data/overtime': script(`Waits for ${name} after its limit.`, stop.overtimeMs, '', kill('overtime')),
+  };
 }
 
 /** For a service that still waits. Its file `down` may be a link, to a file that s6 cannot write. */
@@ -70,10 +81,11 @@ export function containerScripts(services: readonly Service[]): Record<string, s
  */
 function stopContainerScript(services: readonly Service[]): string {
   const stops = stopOrders(services).map((together) => {
-    const names = together.map(({ name }) => name).join(' ');
+    const steps = together.map(({ name, script }) => `${name}:${script}`).join(' ');
+    const runStep = 'multidefine -d : $step { service script } cd $service data/$script';
     return `foreground
 {
-  ifelse { forx -pE -o 0 service { ${names} } cd \${service} data/stop } { exit 0 }
+  ifelse { forx -pE -o 0 step { ${steps} } ${runStep} } { exit 0 }
   ${writeExitCode(EXIT_KILLED)}
 }`;
   });

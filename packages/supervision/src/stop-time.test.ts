@@ -24,6 +24,15 @@ describe("the services' time to stop", () => {
     );
   });
 
+  it('counts an overtime with the next order', () => {
+    const first = (overtimeMs: number) => ({
+      ...service('a'),
+      stop: { limitMs: 5000, order: 1, overtimeMs },
+    });
+    expect(() => checkStopTime([first(4500), service('b', 4500)])).not.toThrow();
+    expect(() => checkStopTime([first(4501), service('b', 4500)])).toThrow(/a 5000 ms \+ a 4501 ms/);
+  });
+
   it('counts 3 s for a service without a limit', () => {
     expect(() => checkStopTime([service('a', 6500, 1), service('b')])).not.toThrow();
     expect(() => checkStopTime([service('a', 6501, 1), service('b')])).toThrow(/9501 ms/);

@@ -1,21 +1,40 @@
 import { SupervisionError } from './errors.ts';
-import type { Service } from './service.ts';
+import type { Service, StopLimit } from './service.ts';
 
 const DEFAULT_STOP_ORDER = 2;
-export const DEFAULT_STOP_LIMIT_MS = 3000;
+const DEFAULT_STOP_LIMIT_MS = 3000;
 
 /** `docker stop` gives 10 s by default; half a second is for s6 itself and the last log lines. */
 const MAX_TOTAL_MS = 9500;
 
-/** Groups of services that stop together, in their order, without those that are `last`. */
-export function stopOrders(services: readonly Service[]): Service[][] {
-  const orders = new Map<number, Service[]>();
-  for (const service of services) {
-    const order = service.stop?.order ?? DEFAULT_STOP_ORDER;
-    if (order === 'last') continue;
-    orders.set(order, [...(orders.get(order) ?? []), service]);
-  }
-  return [...orders].sort(([a], [b]) => a - b).map(([, together]) => together);
+/** A wait for the end of a service, by one of its scripts in `data`. */
+export interface StopStep {
+  readonly name: string;
+  readonly script: 'stop' | 'overtime';
+  readonly limit: StopLimit;
+}
+
+/** The groups of steps that run together, in their order, without services that are `last`. */
+export function stopOrders(services: readonly Service[]): StopStep[][] {
+  const orderOf = ({ stop }: Service) => stop?.order ?? DEFAULT_STOP_ORDER;
+  const orders = [...new Set(services.map(orderOf))]
+    .filter((order) => order !== 'last')
+    .sort((a, b) => a - b);
+  const groups = orders.map((order) => services.filter((service) => orderOf(service) === order));
+  return [...groups, []]
+    .map((together, index) => [
+      ...together.map(stopStep),
+      ...(groups[index - 1] ?? []).flatMap(overtimeSteps),
+    ])
+    .filter((steps) => steps.length > 0);
+}
+
+export function stopStep({ name, stop }: Service): StopStep {
+  return { name, script: 'stop', limit: stop?.limitMs ?? DEFAULT_STOP_LIMIT_MS };
+}
+
+function overtimeSteps({ name, stop }: Service): StopStep[] {
+  return stop?.overtimeMs === undefined ? [] : [{ name, script: 'overtime', limit: stop.overtimeMs }];
 }
 
 /**
@@ -28,17 +47,16 @@ export function checkStopTime(services: readonly Service[]): void {
   const slowest = stopOrders(services).map(
     (together) => together.toSorted((a, b) => limitOf(b) - limitOf(a))[0],
   );
-  const parts = slowest.filter((service) => service !== undefined);
-  const total = parts.reduce((sum, service) => sum + limitOf(service), 0);
+  const parts = slowest.filter((step) => step !== undefined);
+  const total = parts.reduce((sum, step) => sum + limitOf(step), 0);
   if (total <= MAX_TOTAL_MS) return;
-  const sum = parts.map((service) => `${service.name} ${limitOf(service)} ms`).join(' + ');
+  const sum = parts.map((step) => `${step.name} ${limitOf(step)} ms`).join(' + ');
   throw new SupervisionError(
     'STOP_TOO_LONG',
     `The services may take ${total} ms to stop (${sum}), ${MAX_TOTAL_MS} ms fit into the 10 s of docker stop`,
   );
 }
 
-function limitOf({ stop }: Service): number {
-  const limit = stop?.limitMs ?? DEFAULT_STOP_LIMIT_MS;
+function limitOf({ limit }: StopStep): number {
   return typeof limit === 'number' ? limit : limit.defaultSeconds * 1000 + limit.extraMs;
 }

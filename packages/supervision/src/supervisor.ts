@@ -80,13 +80,15 @@ export class Supervisor {
   /** Stops a service in the same way as the container's stop. Resolves when it is down; it stays down until `up`. */
   async down(name: string): Promise<{ readonly killed: boolean }> {
     const dir = this.#dir(name);
-    return await run(join(dir, 'data/stop'), [], { cwd: dir }).then(
-      () => ({ killed: false }),
-      (cause) => {
-        if (cause.code === 1) return { killed: true };
-        throw controlFailed(`${name} could not be stopped`, cause);
-      },
-    );
+    const overtime = join(dir, 'data/overtime');
+    try {
+      await run(join(dir, 'data/stop'), [], { cwd: dir });
+      if (existsSync(overtime)) await run(overtime, [], { cwd: dir });
+      return { killed: false };
+    } catch (cause) {
+      if ((cause as { code?: unknown }).code === 1) return { killed: true };
+      throw controlFailed(`${name} could not be stopped`, cause);
+    }
   }
 
   /** Asks a service to end, once, and waits for that, however long it takes. It stays down until `up`. */

@@ -83,7 +83,7 @@ describe('docker stop of a node', () => {
     // Its agent runs on: a balancer that counts as failed is not waited for.
     await ha2.signalService('handler', 'p');
     const records = await loadWhile([ha], async () => {
-      expect(await s2.container.stop()).toBe(0);
+      expect(await s2.container.stop(), await s2.container.logs()).toBe(0);
     });
     await ha2.signalService('handler', 'c');
 
