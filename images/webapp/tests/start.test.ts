@@ -66,3 +66,20 @@ describe('an app waits for the handler to judge', () => {
     await expectToWait(await stage.run(optionsFor({ network: `container:${other.id}` })));
   });
 });
+
+it("the handler loads none of Node's modules that take a megabyte or more, and that it seldom needs", async () => {
+  const print = `process.on('exit', () => console.error('loaded', JSON.stringify(process.moduleLoadList)));`;
+  const main = '/opt/rollcall/node_modules/@rollcall/handler/dist/main.js';
+  const original = await stage.run({ image: 'rollcall/webapp', cmd: ['cat', main] });
+  await original.waitForExit();
+  const node = await stage.run({
+    image: 'rollcall/webapp',
+    files: { [main]: `${print}\n${await original.logs()}` },
+  });
+  await until('the node to be healthy', () => exists(node, '/run/rollcall/healthy'));
+  await node.exec(['s6-svc', '-r', '/run/rollcall/scandir/handler']);
+  const [, list = ''] = await until('the list', async () => /^loaded (.*)$/m.exec(await node.logs()));
+  const loaded: string[] = JSON.parse(list);
+  expect(loaded).toContain('NativeModule http');
+  expect(loaded.filter((name) => /^NativeModule (crypto|tls|http2|.*undici)$/.test(name))).toEqual([]);
+});

@@ -1,9 +1,9 @@
-import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { agentConfig, agentName, isNodeName, type LogLevel, rpcPortFor } from '@rollcall/membership';
 import * as v from 'valibot';
 import { HandlerError } from './errors.ts';
 import { AGENT_FILE, NODE_FILE, RUN } from './paths.ts';
+import { randomBytes } from './random-bytes.ts';
 import { gossipKey, type Settings } from './settings.ts';
 
 /** The node's identity, and the address of its agent, for one start of the container. */

@@ -14,6 +14,9 @@ const LOG_SHIPPING_MAIN = '/opt/rollcall/node_modules/@rollcall/log-shipping/dis
 /** For processes that do little at a time. Each of the threads that this leaves out takes memory, too. */
 const SMALL_HEAP = ['--max-semi-space-size=1', '--v8-pool-size=1'];
 
+/** The handler of a node with an app does so little that Node's compilers cost more than they save: 3 MB. */
+const HANDLER_BESIDE_APP = [NODE, ...SMALL_HEAP, '--no-opt', '--no-maglev', '--no-sparkplug', HANDLER_MAIN];
+
 /** For what ends after the drain. */
 const STOP_LIMIT: StopLimit = {
   secondsVariable: settings.stopSeconds.name,
@@ -56,8 +59,8 @@ export const nodeServices: readonly Service[] = [
   defineService({
     name: AGENT,
     command: [`${PROGRAMS}/serf`, 'agent', '-config-file', AGENT_FILE],
-    // More threads cost an eighth of its processor time at rest (measured).
-    environment: { GOMAXPROCS: '1' },
+    // More threads cost an eighth of its processor time at rest, and Go's usual room for garbage 2 MB (measured).
+    environment: { GOMAXPROCS: '1', GOGC: '50' },
     isNodePart: true,
     // By SIGINT it leaves, for 3 s at most, then ends. By SIGTERM it only ends.
     stop: { signal: 'SIGINT', order: 2, limitMs: STOP_LIMIT },
@@ -84,8 +87,7 @@ export const nodeServices: readonly Service[] = [
 ];
 
 /**
- * All services of a node with this role. The role's own wait, too, and end by the node's limit unless they have another. The
- * handler of a node with an app has little to do.
+ * All services of a node with this role. The role's own wait, too, and end by the node's limit unless they have another.
  */
 export function servicesOf({
   services,
@@ -97,9 +99,7 @@ export function servicesOf({
     stop: { limitMs: STOP_LIMIT, ...service.stop },
   }));
   const node = nodeServices.map((service) =>
-    backendTags && service.name === 'handler'
-      ? { ...service, command: [NODE, ...SMALL_HEAP, HANDLER_MAIN] }
-      : service,
+    backendTags && service.name === 'handler' ? { ...service, command: HANDLER_BESIDE_APP } : service,
   );
   return [...node, ...own];
 }

@@ -1,7 +1,7 @@
-import { randomBytes } from 'node:crypto';
 import * as v from 'valibot';
 import { currentRecords, nodeNameOf } from './agent-name.ts';
 import { complaint } from './complaint.ts';
+import { crypto } from './crypto.ts';
 import { openAnswer, sealAsk } from './envelope.ts';
 import { isMembershipError, MembershipError } from './errors.ts';
 import type { Log } from './log.ts';
@@ -32,7 +32,7 @@ export async function ask<Ask, Answer>(
   options: AskOptions<Answer>,
 ): Promise<Answers<Answer>> {
   options.signal?.throwIfAborted();
-  const nonce = randomBytes(6).toString('hex');
+  const nonce = crypto().randomBytes(6).toString('hex');
   const agents = agentsOf(options.nodes, records);
   const body = bodyOf({ from: self, nonce }, query, payload, { ...options, agents: [...agents.keys()] });
   const tally = new Tally(query.answer, options);

@@ -1,5 +1,5 @@
-import { createHash } from 'node:crypto';
 import * as v from 'valibot';
+import { crypto } from './crypto.ts';
 import { isKnownBefore, type ServiceRoute } from './route.ts';
 import type { BackendTags } from './tags.ts';
 import { formatServiceRoutes, parseServiceRoutes } from './wire-routes.ts';
@@ -45,7 +45,7 @@ export function parseDetails(text: string): Details | undefined {
 }
 
 export function digestOf(text: string): string {
-  return createHash('sha256').update(text).digest('hex').slice(0, 16);
+  return crypto().createHash('sha256').update(text).digest('hex').slice(0, 16);
 }
 
 /** Each takes four bytes of the 512 at least. */

@@ -1,4 +1,4 @@
-import { randomBytes } from 'node:crypto';
+import { crypto } from './crypto.ts';
 import { MembershipError } from './errors.ts';
 
 /** Bytes of a key: AES-128, AES-192 or AES-256. */
@@ -6,7 +6,7 @@ const KEY_SIZES = [16, 24, 32];
 
 /** A new key for all nodes of a cluster: 32 random bytes, base64. */
 export function generateGossipKey(): string {
-  return randomBytes(32).toString('base64');
+  return crypto().randomBytes(32).toString('base64');
 }
 
 /**

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { crypto } from './crypto.ts';
 
 const NODE_NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/;
 const MAX_SHOWN = 60;
@@ -22,7 +22,7 @@ export function escapeNodeName(name: string): string {
     shown += shown !== '' && /[A-Za-z0-9_-]/.test(character) ? character : percent(byte);
   }
   if (shown.length <= MAX_SHOWN) return shown || '%';
-  const hash = createHash('sha256').update(name).digest('hex').slice(0, 8);
+  const hash = crypto().createHash('sha256').update(name).digest('hex').slice(0, 8);
   return `${shown.slice(0, MAX_SHOWN)}%${hash}`;
 }
 

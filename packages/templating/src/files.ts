@@ -1,5 +1,4 @@
 import { isUtf8 } from 'node:buffer';
-import { randomBytes } from 'node:crypto';
 import { open, readFile, rename, rm, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { FileError } from './errors.ts';
@@ -86,7 +85,7 @@ export async function writeIfChanged(
   // A file that cannot be read can be replaced all the same, if its folder is writable.
   const present = await readIfPresent(path).catch(() => undefined);
   if (present === text) return false;
-  const temporary = join(dirname(path), `.${basename(path)}.${randomBytes(6).toString('hex')}`);
+  const temporary = join(dirname(path), `.${basename(path)}.${Math.random().toString(36).slice(2)}`);
   try {
     await writeNew(temporary, text, await modeOf(path, mode), durable);
     await rename(temporary, path);
