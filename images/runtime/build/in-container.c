@@ -127,6 +127,15 @@ static void set_port(char *given) {
   if (port[strspn(port, "0123456789")] == '\0') setenv("PORT", port, 0);
 }
 
+/* By the kernel itself: glibc's posix_spawn leaves two signals ignored that its signal() refuses to touch. */
+static void reset_signals(void) {
+  const unsigned long by_default[4] = {0};
+  sigset_t none;
+  sigemptyset(&none);
+  for (int number = 1; number < NSIG; number++) syscall(SYS_rt_sigaction, number, by_default, NULL, NSIG / 8);
+  sigprocmask(SIG_SETMASK, &none, NULL);
+}
+
 int main(int argc, char **argv) {
   char *port = NULL;
   const char *directory = NULL, *variable = NULL, *file = NULL;
@@ -163,10 +172,7 @@ int main(int argc, char **argv) {
 
   if (open_descriptor > 3) syscall(SYS_close_range, 3, open_descriptor - 1, 0);
   syscall(SYS_close_range, open_descriptor < 3 ? 3 : open_descriptor + 1, ~0U, 0);
-  sigset_t none;
-  sigemptyset(&none);
-  for (int number = 1; number < 32; number++) signal(number, SIG_DFL);
-  sigprocmask(SIG_SETMASK, &none, NULL);
+  reset_signals();
   execvp(command[0], command);
   fprintf(stderr, "%s: %s\n", command[0], strerror(errno));
   return errno == ENOENT ? NOT_FOUND : NOT_EXECUTABLE;
