@@ -19,7 +19,7 @@ const LONG_DRAIN = { stop_grace_period: '120s', environment: { ROLLCALL_DRAIN_SE
 
 /** A project with the workspace's compose.yaml, on free ports. */
 export class Composition {
-  readonly #stage: Stage;
+  readonly stage: Stage;
   readonly #programs: Programs;
   #url = '';
 
@@ -35,8 +35,13 @@ export class Composition {
   }
 
   private constructor(stage: Stage, programs: Programs) {
-    this.#stage = stage;
+    this.stage = stage;
     this.#programs = programs;
+  }
+
+  /** Runs a command of Compose on the project. */
+  async compose(...words: string[]): Promise<string> {
+    return await this.#programs.compose(...words);
   }
 
   /** Runs a command of `rollcall` on the project. */
@@ -75,7 +80,7 @@ export class Composition {
 
   /** The name of the container of a node. */
   async containerOf(node: string): Promise<string> {
-    const { Name } = await this.#stage.docker.getContainer(node).inspect();
+    const { Name } = await this.stage.docker.getContainer(node).inspect();
     return Name.slice(1);
   }
 
@@ -85,7 +90,7 @@ export class Composition {
 
   /** The project's name. */
   get name(): string {
-    return this.#stage.id;
+    return this.stage.id;
   }
 
   /** The balancer's address. */
@@ -95,9 +100,9 @@ export class Composition {
 
   async close(): Promise<void> {
     try {
-      await this.#programs.compose('down', '--timeout', '10');
+      await this.#programs.compose('down', '--remove-orphans', '--timeout', '10');
     } finally {
-      await this.#stage.close();
+      await this.stage.close();
     }
   }
 
