@@ -71,6 +71,7 @@ beforeEach(async () => {
         answer: (query: Query<unknown, unknown>, handler: never) => handlers.set(query.name, handler),
       },
       services,
+      view: () => view,
       statusChanged() {},
       healthy: (current?: string) => {
         problem = current;

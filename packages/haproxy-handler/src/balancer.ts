@@ -38,11 +38,13 @@ const FIRST_REQUEST_POLL_MS = 100;
 const PAUSE_PER_DURATION = 4;
 /** Changes within this time are written to the files together. HAProxy itself has them already. */
 const WRITE_AFTER_MS = 250;
+/** How long HAProxy's start waits for the first members. An agent has tried to join long before. */
+const MEMBERS_LIMIT_MS = 10_000;
 
 export interface BalancerOptions {
   readonly context: Pick<
     Context<BalancerConfig>,
-    'config' | 'node' | 'log' | 'queries' | 'services' | 'statusChanged' | 'healthy'
+    'config' | 'node' | 'log' | 'queries' | 'services' | 'view' | 'statusChanged' | 'healthy'
   >;
   readonly haproxy: LoadBalancer;
   /** Held while HAProxy reloads. */
@@ -75,10 +77,12 @@ export class Balancer implements RunningRole {
   readonly #reconciliations = new OneAtATime(() => this.#reconcileOnce());
   readonly #writes = new OneAtATime(() => this.#writeOnce());
   readonly #poll: NodeJS.Timeout;
+  readonly #membersDeadline = steadyNow() + MEMBERS_LIMIT_MS;
   #nextPoll: NodeJS.Timeout | undefined;
   #nextWrite: NodeJS.Timeout | undefined;
   /** A change has to be applied before HAProxy is read. */
   #isUrgent = false;
+  /** Undefined until files may be written. */
   #written: BalancerState | undefined;
   #lastStatus = '';
 
@@ -100,8 +104,7 @@ export class Balancer implements RunningRole {
       this.#untilIdle(withoutInstance(node, boot), boot, signal),
     );
     this.#poll = setInterval(() => this.#refresh(), POLL_INTERVAL_MS);
-    // HAProxy waits for its first configuration.
-    void this.reconcile().then(() => this.#write());
+    void this.reconcile();
   }
 
   viewChanged(view: View, changes: readonly Change[]): void {
@@ -201,8 +204,9 @@ export class Balancer implements RunningRole {
   }
 
   async #reconcileOnce(): Promise<BalancerState> {
-    const { history, removedServicesPath, https, maintenance } = this.#options;
+    const { context, history, removedServicesPath, https, maintenance } = this.#options;
     const startedAt = steadyNow();
+    const hasView = context.view() !== undefined;
     if (this.#isUrgent) {
       this.#isUrgent = false;
       await this.#reconciler.reconcile({ mayReadLater: true });
@@ -213,9 +217,7 @@ export class Balancer implements RunningRole {
     if (!state.problem) await Promise.all(done.map((path) => rm(path, { force: true })));
     history.recordState(state);
     https?.routesChanged([...state.routing.granted.values()].flat());
-    if (!this.#written || !areSameForFiles(this.#written, state))
-      this.#nextWrite ??= setTimeout(() => void this.#write(), WRITE_AFTER_MS);
-    this.#written = state;
+    this.#writeSoon(state, hasView);
     this.#reportStatus();
     clearTimeout(this.#nextPoll);
     if (this.#isStopping) return state;
@@ -287,11 +289,24 @@ export class Balancer implements RunningRole {
     return registered.some((server) => server.name === node && server.boot !== boot);
   }
 
+  /**
+   * HAProxy starts with the first files. These wait until the members are known, by the cluster or by an earlier handler's
+   * files: it would answer 503 for their services.
+   */
+  #writeSoon(state: BalancerState, hasView: boolean): void {
+    const before = this.#written;
+    if (!before && !hasView && state.registered.length === 0 && steadyNow() < this.#membersDeadline) return;
+    this.#written = state;
+    if (!before) void this.#write();
+    else if (!areSameForFiles(before, state))
+      this.#nextWrite ??= setTimeout(() => void this.#write(), WRITE_AFTER_MS);
+  }
+
   /** Brings the files up to date. */
-  #write(): Promise<void> {
+  async #write(): Promise<void> {
     clearTimeout(this.#nextWrite);
     this.#nextWrite = undefined;
-    return this.#writes.run();
+    if (this.#written) await this.#writes.run();
   }
 
   async #writeOnce(): Promise<void> {
