@@ -1,4 +1,4 @@
-import { readdirSync, statSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 
 /**
@@ -28,11 +28,6 @@ export function segmentsIn(folder: string): Segment[] {
     .filter((name) => SEGMENT_NAME.test(name))
     .sort()
     .map((name) => ({ first: Number(name), path: join(folder, name) }));
-}
-
-/** 0 for a segment that the other process has just removed. */
-export function bytesOf({ path }: Segment): number {
-  return statSync(path, { throwIfNoEntry: false })?.size ?? 0;
 }
 
 export function segmentPath(folder: string, first: number): string {

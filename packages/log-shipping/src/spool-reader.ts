@@ -1,5 +1,5 @@
 import { closeSync, mkdirSync, openSync, readFileSync, readSync, rmSync, writeFileSync } from 'node:fs';
-import { bytesOf, countLines, NEWLINE, positionFile, type Segment, segmentsIn } from './lines.ts';
+import { countLines, NEWLINE, positionFile, type Segment, segmentsIn } from './lines.ts';
 
 const FIRST_READ_BYTES = 65_536;
 
@@ -61,9 +61,14 @@ export class SpoolReader {
 
   /** The number of lines that the collector is not known to have. */
   waiting(): number {
-    const last = this.#segments().findLast((segment) => bytesOf(segment) > 0);
-    if (!last) return 0;
-    return Math.max(0, last.first + countLines(readFileSync(last.path)) - this.#confirmed);
+    for (const { first, path } of this.#segments().reverse()) {
+      const fd = openIfThere(path);
+      if (fd === undefined) continue;
+      const lines = countLines(readFileSync(fd));
+      closeSync(fd);
+      if (lines > 0) return Math.max(0, first + lines - this.#confirmed);
+    }
+    return 0;
   }
 
   #batch(segment: Segment, records: readonly Buffer[]): Batch {

@@ -1,8 +1,20 @@
-import { closeSync, ftruncateSync, mkdirSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs';
-import { bytesOf, countLines, endedMark, NEWLINE, segmentPath, segmentsIn } from './lines.ts';
+import {
+  closeSync,
+  ftruncateSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeSync,
+} from 'node:fs';
+import { countLines, endedMark, NEWLINE, segmentPath, segmentsIn } from './lines.ts';
 
 /** The limit is divided into this many segments. The oldest ones are removed for a new one. */
 const SEGMENTS = 8;
+
+/** A disk that is nearly full takes some lines, and others not: that is one problem, until none has failed for this long. */
+const RECOVERED_MS = 60_000;
 
 /** The problems of a spool that are logged. */
 export type Problem = { readonly kind: 'full' } | { readonly kind: 'failed'; readonly error: Error };
@@ -18,6 +30,7 @@ export class Spool {
   readonly #onProblem: (problem: Problem) => void;
   #next = 1;
   #open: { readonly fd: number; bytes: number } | undefined;
+  #failedAt = 0;
   #problem: Problem['kind'] | undefined;
 
   /** `onProblem` is called once until the problem is over. */
@@ -26,58 +39,52 @@ export class Spool {
     this.#limitBytes = limitBytes;
     this.#segmentBytes = Math.floor(limitBytes / SEGMENTS);
     this.#onProblem = onProblem;
-    try {
+    this.#attempt(() => {
       mkdirSync(folder, { recursive: true, mode: 0o700 });
       rmSync(endedMark(folder), { force: true });
       const last = segmentsIn(folder).at(-1);
       if (last) this.#next = last.first + countLines(readFileSync(last.path));
-    } catch (error) {
-      this.#failed(error as Error);
-    }
+    });
   }
 
   /** @param records as `recordsOf` returns them */
   append(records: Buffer): void {
     for (const part of partsOf(records, this.#segmentBytes)) {
-      try {
-        this.#write(part);
-      } catch (error) {
-        this.#failed(error as Error);
-      }
+      const isWritten = this.#attempt(() => this.#write(part));
       this.#next += countLines(part);
+      // Its name counts the lost lines. And the shipper, which makes room, removes only segments that have a successor.
+      if (!isWritten) this.#attempt(() => this.#openSegment());
     }
   }
 
   /** To be called after the last line. */
   end(): void {
     this.#close();
-    try {
-      closeSync(openSync(endedMark(this.#folder), 'w', 0o600));
-    } catch (error) {
-      this.#failed(error as Error);
-    }
+    this.#attempt(() => closeSync(openSync(endedMark(this.#folder), 'w', 0o600)));
   }
 
   #write(records: Buffer): void {
     if (this.#open && this.#open.bytes + records.length > this.#segmentBytes) this.#close();
-    this.#open ??= this.#newSegment();
-    const { fd, bytes } = this.#open;
+    const segment = this.#open ?? this.#openSegment();
+    const { fd, bytes } = segment;
     let written = 0;
     try {
       while (written < records.length) written += writeSync(fd, records, written);
     } catch (error) {
       // A part of these lines would be taken for a whole.
       ftruncateSync(fd, bytes);
-      // The shipper makes room, but removes only segments that have a successor.
-      if (bytes > 0) closeSync(openSync(segmentPath(this.#folder, this.#next), 'w', 0o600));
       throw error;
     }
-    this.#open.bytes += records.length;
-    if (this.#problem === 'failed') this.#problem = undefined;
+    segment.bytes += records.length;
+    if (this.#problem === 'failed' && performance.now() - this.#failedAt > RECOVERED_MS)
+      this.#problem = undefined;
   }
 
-  #newSegment(): { fd: number; bytes: number } {
-    const segments = segmentsIn(this.#folder).map((segment) => ({ ...segment, bytes: bytesOf(segment) }));
+  #openSegment(): { fd: number; bytes: number } {
+    const segments = segmentsIn(this.#folder).map((segment) => ({
+      ...segment,
+      bytes: bytesOf(segment.path),
+    }));
     let kept = segments.reduce((sum, { bytes }) => sum + bytes, 0);
     // Room for the new segment, and for a removed one that the shipper may still have open.
     const room = this.#limitBytes - 2 * this.#segmentBytes;
@@ -88,17 +95,25 @@ export class Spool {
       kept -= bytes;
     }
     if (!isFull && this.#problem === 'full') this.#problem = undefined;
-    const fd = openSync(segmentPath(this.#folder, this.#next), 'w', 0o600);
+    this.#open = { fd: openSync(segmentPath(this.#folder, this.#next), 'w', 0o600), bytes: 0 };
     // A full disk leaves an empty one at each attempt.
     const last = segments.at(-1);
     if (last?.bytes === 0 && last.first < this.#next) rmSync(last.path, { force: true });
     if (isFull) this.#report({ kind: 'full' });
-    return { fd, bytes: 0 };
+    return this.#open;
   }
 
-  #failed(error: Error): void {
-    this.#close();
-    this.#report({ kind: 'failed', error });
+  /** @returns whether it worked */
+  #attempt(work: () => void): boolean {
+    try {
+      work();
+      return true;
+    } catch (error) {
+      this.#close();
+      this.#failedAt = performance.now();
+      this.#report({ kind: 'failed', error: error as Error });
+      return false;
+    }
   }
 
   #report(problem: Problem): void {
@@ -111,6 +126,11 @@ export class Spool {
     if (this.#open) closeSync(this.#open.fd);
     this.#open = undefined;
   }
+}
+
+/** 0 for a segment that the shipper has just removed. */
+function bytesOf(path: string): number {
+  return statSync(path, { throwIfNoEntry: false })?.size ?? 0;
 }
 
 /** Splits lines into parts of at most so many bytes; a longer line is a part of its own. */
