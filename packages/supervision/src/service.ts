@@ -30,7 +30,7 @@ export type StopLimit =
 export interface Stop {
   /** Default SIGTERM. */
   readonly signal?: StopSignal;
-  /** After this time the service's process group is killed. Default 3,000 ms. */
+  /** After this time the service's process group is killed, unless it has overtime. Default 3,000 ms. */
   readonly limitMs?: StopLimit;
   /**
    * For a service that may use all of its limit for its work: then the next order begins, and the service has this time beside it

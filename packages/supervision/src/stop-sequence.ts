@@ -15,27 +15,34 @@ const LAST_LINES_SECONDS = '0.5';
  */
 export function stopScripts(service: Service): Record<string, string> {
   const { name, stop, waits } = service;
-  const script = (what: string, limit: StopLimit, ask: string, afterLimit: string) => `${SCRIPT}
-# ${what}
+  const asking = `${SCRIPT}
+# Stops the service ${name}.
 ifelse -n { s6-svok . } { exit 0 }
-${limitLines(limit)}
-${ask}ifelse { redirfd -w 2 /dev/null s6-svwait -D -t \${limit} . } { exit 0 }
-${afterLimit}
+${limitLines(stopStep(service).limit)}
+${waits ? NEVER_START : ''}foreground { if -n { eltest -e down } s6-svc -D . }
+${END_WHEN_DOWN}`;
+  if (stop?.overtimeMs === undefined)
+    return { 'data/stop': `${asking}${killLines(name, 'being asked to stop')}` };
+  const overtime = `${SCRIPT}
+# Waits for the service ${name} after its limit.
+${END_WHEN_STARTED}${limitLines(stop.overtimeMs)}
+${END_WHEN_DOWN}${END_WHEN_STARTED}${killLines(name, 'overtime')}`;
+  return { 'data/stop': `${asking}exit 0\n`, 'data/overtime': overtime };
+}
+
+const END_WHEN_DOWN = `ifelse { redirfd -w 2 /dev/null s6-svwait -D -t \${limit} . } { exit 0 }
 `;
-  const kill = (
-    since: string,
-  ) => `foreground { fdmove -c 1 2 echo "${name}: not down within \${limit} ms of ${since}, killed" }
+
+/** Someone has started it again meanwhile. */
+const END_WHEN_STARTED = `ifelse -n { eltest -e down } { exit 0 }
+`;
+
+function killLines(name: string, since: string): string {
+  return `foreground { fdmove -c 1 2 echo "${name}: not down within \${limit} ms of ${since}, killed" }
 foreground { s6-svc -K . }
 foreground { s6-svwait -D -t 1000 . }
-exit 1`;
-  const ask = `${waits ? NEVER_START : ''}foreground { if -n { eltest -e down } s6-svc -D . }\n`;
-  const first = (afterLimit: string) =>
-    script(`Stops the service ${name}.`, stopStep(service).limit, ask, afterLimit);
-  if (stop?.overtimeMs === undefined) return { 'data/stop': first(kill('being asked to stop')) };
-  return {
-    'data/stop': first('exit 0'),
-    'data/overtime': script(`Waits for ${name} after its limit.`, stop.overtimeMs, '', kill('overtime')),
-  };
+exit 1
+`;
 }
 
 /** For a service that still waits. Its file `down` may be a link, to a file that s6 cannot write. */
