@@ -33,7 +33,8 @@ it("a new balancer takes no request before it knows the cluster's services", asy
   const firstAnswers = Object.keys(hosts).map((host) =>
     until('any answer', () => late.get('/', { headers: { host } })),
   );
-  for (const { status } of await Promise.all(firstAnswers)) expect(status).toBe(200);
+  const answers = (await Promise.all(firstAnswers)).map((answer) => answer.text());
+  expect(answers).toEqual(Object.values(hosts).map((node) => expect.stringContaining(`"host":"${node}"`)));
 });
 
 it('a balancer whose agent does not start answers all the same', async () => {

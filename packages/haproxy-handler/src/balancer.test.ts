@@ -29,7 +29,8 @@ const warn = vi.fn();
 const handlers = new Map<string, AnswerHandler<unknown, unknown>>();
 const services = { down: vi.fn(async () => ({ killed: false })), up: vi.fn(), signal: vi.fn() };
 
-beforeEach(async () => {
+/** Starts a balancer in a new folder. */
+async function start(first: View | undefined): Promise<void> {
   folder = await mkdtemp(join(tmpdir(), 'balancer-'));
   haproxy = new InMemoryHaproxy();
   const settings = { adminPort: null, hardStopSeconds: 60 };
@@ -40,7 +41,7 @@ beforeEach(async () => {
   }).fingerprint;
   vi.clearAllMocks();
   template = builtInTemplate;
-  view = viewOf(backend('s1'), backend('s2'));
+  view = first;
   handlers.clear();
   const log = { debug() {}, info() {}, warn, error() {} };
   const lock = new Lock();
@@ -105,12 +106,16 @@ beforeEach(async () => {
     idleClientsMs: 10,
   });
   await role.reconcile();
-});
-afterEach(async () => {
+}
+
+async function end(): Promise<void> {
   vi.useRealTimers();
   await role.close();
   await rm(folder, { recursive: true });
-});
+}
+
+beforeEach(() => start(viewOf(backend('s1'), backend('s2'))));
+afterEach(end);
 
 /** A task that ends when the test releases it. */
 function defer() {
@@ -322,5 +327,38 @@ describe('when it stops', () => {
     await role.drain(budget());
     await role.undrain();
     expect(services.up).toHaveBeenCalledWith('haproxy');
+  });
+});
+
+describe("HAProxy's start", () => {
+  const pending = {
+    name: 's2',
+    address: '10.0.0.2',
+    status: 'alive',
+    refused: 'not yet',
+    isPending: true,
+  } as const;
+  /** A balancer writes its files when it closes. */
+  const mayStart = async () => {
+    await role.close();
+    return (await readdir(folder)).includes('up-to-date');
+  };
+  beforeEach(async () => {
+    await end();
+    vi.useFakeTimers({ toFake: ['performance'] });
+    await start(undefined);
+  });
+
+  it('waits for the members, and for their details', async () => {
+    expect(await mayStart()).toBe(false);
+    view = { members: [backend('s1'), pending] };
+    expect(await mayStart()).toBe(false);
+    view = viewOf(backend('s1'), backend('s2'));
+    expect(await mayStart()).toBe(true);
+  });
+
+  it('does not wait for longer than 10 s', async () => {
+    vi.advanceTimersByTime(10_001);
+    expect(await mayStart()).toBe(true);
   });
 });

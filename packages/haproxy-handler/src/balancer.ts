@@ -77,7 +77,7 @@ export class Balancer implements RunningRole {
   readonly #reconciliations = new OneAtATime(() => this.#reconcileOnce());
   readonly #writes = new OneAtATime(() => this.#writeOnce());
   readonly #poll: NodeJS.Timeout;
-  readonly #membersDeadline = steadyNow() + MEMBERS_LIMIT_MS;
+  readonly #membersDeadline: number;
   #nextPoll: NodeJS.Timeout | undefined;
   #nextWrite: NodeJS.Timeout | undefined;
   /** A change has to be applied before HAProxy is read. */
@@ -93,6 +93,7 @@ export class Balancer implements RunningRole {
       nodes: this.#connections,
       onEvent: (event) => options.history.record(event),
     });
+    this.#membersDeadline = this.#reconciler.state.registered.length > 0 ? 0 : steadyNow() + MEMBERS_LIMIT_MS;
     this.#idleWatch = new IdleWatch(() => options.haproxy.read());
     this.#files = new BalancerFiles({ ...options, log: options.context.log });
     const { queries } = options.context;
@@ -206,7 +207,7 @@ export class Balancer implements RunningRole {
   async #reconcileOnce(): Promise<BalancerState> {
     const { context, history, removedServicesPath, https, maintenance } = this.#options;
     const startedAt = steadyNow();
-    const hasView = context.view() !== undefined;
+    const knowsMembers = isComplete(context.view());
     if (this.#isUrgent) {
       this.#isUrgent = false;
       await this.#reconciler.reconcile({ mayReadLater: true });
@@ -217,7 +218,7 @@ export class Balancer implements RunningRole {
     if (!state.problem) await Promise.all(done.map((path) => rm(path, { force: true })));
     history.recordState(state);
     https?.routesChanged([...state.routing.granted.values()].flat());
-    this.#writeSoon(state, hasView);
+    this.#writeSoon(state, knowsMembers);
     this.#reportStatus();
     clearTimeout(this.#nextPoll);
     if (this.#isStopping) return state;
@@ -293,9 +294,9 @@ export class Balancer implements RunningRole {
    * HAProxy starts with the first files. These wait until the members are known, by the cluster or by an earlier handler's
    * files: it would answer 503 for their services.
    */
-  #writeSoon(state: BalancerState, hasView: boolean): void {
+  #writeSoon(state: BalancerState, knowsMembers: boolean): void {
     const before = this.#written;
-    if (!before && !hasView && state.registered.length === 0 && steadyNow() < this.#membersDeadline) return;
+    if (!before && !knowsMembers && steadyNow() < this.#membersDeadline) return;
     this.#written = state;
     if (!before) void this.#write();
     else if (!areSameForFiles(before, state))
@@ -331,4 +332,8 @@ export class Balancer implements RunningRole {
     context.healthy(haproxyProblem ?? this.#files.problem);
     context.statusChanged();
   }
+}
+
+function isComplete(view: View | undefined): boolean {
+  return view?.members.every((member) => member.status !== 'alive' || !('isPending' in member)) ?? false;
 }

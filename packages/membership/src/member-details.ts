@@ -144,8 +144,8 @@ export class MemberDetails {
     const details = text?.details ?? (before?.boot === tags.boot ? before.details : undefined);
     const { name, address, status } = member;
     if (!details) {
-      const refused = text?.problem ?? 'its routes and settings have not come yet';
-      return { name, address, status, refused };
+      if (text?.problem !== undefined) return { name, address, status, refused: text.problem };
+      return { name, address, status, refused: 'its routes and settings have not come yet', isPending: true };
     }
     if (before?.from === member && before.details === details) return before;
     const complete = { name, address, status, tags: { ...tags, ...details } };

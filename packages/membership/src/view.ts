@@ -9,14 +9,14 @@ export type MemberStatus = 'alive' | 'leaving' | 'left' | 'failed';
 
 /**
  * A node as the local agent knows it. `refused` says why its name or its tags are not accepted: such a member is shown
- * to people, with its name escaped, and never acted on.
+ * to people, with its name escaped, and never acted on. With `isPending` that only lasts until its details have come.
  */
 export type Member = {
   name: string;
   /** An IP literal, IPv4 or IPv6, without brackets. */
   address: string;
   status: MemberStatus;
-} & ({ tags: Tags } | { refused: string });
+} & ({ tags: Tags } | { refused: string; isPending?: true });
 
 /** The members of the cluster by name, the node itself included. */
 export interface View {
