@@ -6,13 +6,16 @@ import { type EndedRequest, parseRequestLine } from './request-line.ts';
 
 /** More without the end of a line is none. */
 const LINE_LENGTH_MAX = 16_384;
+/** After fewer bytes there is a pause, in which lines gather: to wake up for each costs more than to count it. */
+const FEW_BYTES = 32_768;
+const GATHER_MS = 20;
 
 /** Receives HAProxy's line for each request. HAProxy keeps those that come while this handler is away, up to a megabyte. */
 export class RequestSource {
   readonly #server: Server;
 
   private constructor(onRequest: (request: EndedRequest) => void) {
-    this.#server = createServer((socket) => {
+    this.#server = createServer({ highWaterMark: 1 }, (socket) => {
       const decoder = new StringDecoder();
       let rest = '';
       socket
@@ -25,6 +28,9 @@ export class RequestSource {
             const request = parseRequestLine(line);
             if (request) onRequest(request);
           }
+          if (chunk.length >= FEW_BYTES) return;
+          socket.pause();
+          setTimeout(() => socket.resume(), GATHER_MS);
         });
     });
   }
