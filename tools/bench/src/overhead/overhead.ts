@@ -36,7 +36,7 @@ function throughputGoals([minimal, ours]: readonly Throughput[]): Goal[] {
         measured: `${(100 * share).toFixed(1)} %`,
         isMet: share >= 0.97,
       },
-      'each request is kept until it is answered, to be sent again, and is counted by server',
+      'each request is kept until it is answered, to be sent again, and its line is counted by the handler, on the same cores',
     ),
   ];
 }
