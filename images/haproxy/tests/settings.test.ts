@@ -7,10 +7,12 @@ import {
   Cluster,
   type ClusterNode,
   type RequestOptions,
+  request,
   until,
 } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { balancerStatus, workerOf } from './backend/balancing.ts';
+import { KeptConnection } from './backend/kept-connection.ts';
 
 const SHOP = 'shop.example';
 const app = readFileSync(new URL('settings/app.js', import.meta.url), 'utf8');
@@ -186,6 +188,29 @@ it('compresses answers, and keeps clients at no node', async () => {
     200,
   );
   expect((await ask('/')).headers['set-cookie']).toEqual(['session=1']);
+});
+
+it('a balancer that stops answers the idle clients of a service with compression, too', async () => {
+  const { url, container } = await cluster.balancer('stopping');
+  await until('an answer', () => request(url, { headers: { host: SHOP } }), {
+    accept: ({ status }) => status === 200,
+  });
+  const idle = await KeptConnection.open(url);
+  const statusLine = async (host: string) => {
+    idle.write(`HEAD / HTTP/1.1\r\nHost: ${host}\r\n\r\n`);
+    return (await idle.read(/\r\n\r\n/)).split('\r\n')[0];
+  };
+  expect(await statusLine('login.example')).toBe('HTTP/1.1 200 OK');
+  // As at the container's stop, whose handler would end idle connections after a second.
+  await container.exec(['s6-svc', '-1', '/run/rollcall/scandir/haproxy']);
+  await until('the port to be closed', () =>
+    request(url).then(
+      () => false,
+      () => true,
+    ),
+  );
+  expect(await statusLine(SHOP)).toBe('HTTP/1.1 200 OK');
+  await container.stop();
 });
 
 it('names a setting that does not hold, and applies the others', async () => {

@@ -225,7 +225,8 @@ core.register_action('read_settings', { 'http-req' }, function(txn)
   local settings = settings_of(txn)
   -- They have just gone.
   if not settings then return txn:unset_var('txn.settings') end
-  if settings.compression == 'on' then txn:set_var('txn.compress', true) end
+  -- The way round is a port, which a process that stops has closed.
+  if settings.compression == 'on' and txn.sf:stopping() == '0' then txn:set_var('txn.compress', true) end
   set_for_backend(txn, settings)
   if #settings['answer-header'] > 0 then txn:set_var('txn.answer', true) end
   if not settings['rate-limit'] then return apply(txn, settings) end
