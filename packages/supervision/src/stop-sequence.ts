@@ -25,6 +25,7 @@ ${END_WHEN_DOWN}`;
     return { 'data/stop': `${asking}${killLines(name, 'being asked to stop')}` };
   const overtime = `${SCRIPT}
 # Waits for the service ${name} after its limit.
+ifelse -n { s6-svok . } { exit 0 }
 ${END_WHEN_STARTED}${limitLines(stop.overtimeMs)}
 ${END_WHEN_DOWN}${END_WHEN_STARTED}${killLines(name, 'overtime')}`;
   return { 'data/stop': `${asking}exit 0\n`, 'data/overtime': overtime };
