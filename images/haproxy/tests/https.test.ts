@@ -67,9 +67,9 @@ it('when the one that orders is killed, another one goes on, and no request to t
   balancers = balancers.filter((each) => each !== ordering);
   const [one] = balancers;
   if (!one) throw new Error('no balancer is left');
-  // It has reloaded for the new service.
+  // It has reloaded for the new service: before that, s1 answers for this host, too.
   await until('the service by HTTP', () => one.get('/', { headers: { host: LATE } }), {
-    accept: ({ status }) => status === 200,
+    accept: (answer) => answer.text().includes('"host":"s2"'),
   });
   const worker = await workerOf(one);
   const load = new Load(() => one.get('/', { limitMs: 60_000 }));

@@ -23,11 +23,12 @@ export async function untilServing(ha: Balancer, ...expected: readonly string[])
   );
 }
 
-/** The process ID of the worker that accepts new connections. */
+/** The process ID of the worker that accepts new connections. After a reload, that serves before its master answers again. */
 export async function workerOf(ha: Balancer): Promise<string> {
-  const pid = /^Pid: (\d+)$/m.exec(await ha.runtime('show info'))?.[1];
-  if (pid === undefined) throw new Error('"show info" has no process ID');
-  return pid;
+  return await until(
+    "HAProxy's master to answer",
+    async () => /^Pid: (\d+)$/m.exec(await ha.runtime('show info'))?.[1],
+  );
 }
 
 /** Appends a comment by which a test recognizes the template. */
