@@ -30,4 +30,5 @@ export {
   type OutputStream,
   outputOf,
 } from './output.ts';
+export { pullImage } from './pull.ts';
 export { type DockerVariables, isEngineNamed } from './settings.ts';

@@ -1,6 +1,7 @@
 /** A container of a cluster: what it should be, what it is, and how the two differ. */
 import { isDeepStrictEqual } from 'node:util';
 import type { ComposeOrigin } from '../compose/origin.ts';
+import { type RunSettings, runSettingsDifferences } from './run-settings.ts';
 
 export type Role = 'balancer' | 'backend';
 
@@ -20,21 +21,6 @@ export interface Published {
   readonly statsBind?: string;
   /** For routes by TCP: the balancer's port -> the machine's. */
   readonly tcp?: Readonly<Record<string, number>>;
-}
-
-/** How the engine runs a container, as `docker run` has it. */
-export interface RunSettings {
-  /** Path in the container -> the volume, as SOURCE:PATH:OPTIONS, or PATH alone for an anonymous one. */
-  readonly volumes?: Readonly<Record<string, string>>;
-  /** The limit in bytes. */
-  readonly memory?: number;
-  /** The limit in processors. */
-  readonly cpus?: number;
-  /** Beside the cluster's. */
-  readonly networks?: readonly string[];
-  readonly labels?: Readonly<Record<string, string>>;
-  /** Name of a file in /run/secrets -> a version that tells nothing of its text, which is only in the containers. */
-  readonly secrets?: Readonly<Record<string, string>>;
 }
 
 /** What a container is made from. Kept in a label, so that a later run can compare it and make another. */
@@ -71,6 +57,8 @@ export interface DesiredContainer {
   readonly slot?: string;
   /** Never started: it keeps the spec of a service that is to have no nodes. */
   readonly isPlaceholder?: true;
+  /** Path in the container -> an anonymous volume of the container that it replaces, as NAME:PATH. */
+  readonly inheritedVolumes?: Readonly<Record<string, string>>;
 }
 
 export type ContainerState = 'created' | 'running' | 'paused' | 'restarting' | 'removing' | 'exited' | 'dead';
@@ -146,23 +134,7 @@ export function differences(
   if (before !== after) changes.push(`routes ${before} -> ${after}`);
   if (spec.service !== service) changes.push(`service ${spec.service} -> ${service}`);
   if (!samePublished(spec.published, published)) changes.push('ports');
-  return [...changes, ...changedRunSettings(spec, desired.spec)];
-}
-
-const RUN_SETTINGS: Readonly<Record<keyof RunSettings, string>> = {
-  volumes: 'volumes',
-  memory: 'memory limit',
-  cpus: 'processor limit',
-  networks: 'networks',
-  labels: 'labels',
-  secrets: 'secrets',
-};
-
-function changedRunSettings(before: RunSettings, after: RunSettings): string[] {
-  const names = Object.keys(RUN_SETTINGS) as (keyof RunSettings)[];
-  return names
-    .filter((name) => !isDeepStrictEqual(before[name], after[name]))
-    .map((name) => RUN_SETTINGS[name]);
+  return [...changes, ...runSettingsDifferences(spec, desired.spec)];
 }
 
 function changedVariables(before: Environment, after: Environment): string[] {

@@ -2,6 +2,7 @@ import * as v from 'valibot';
 import type { EngineContainer } from '../engine/engine.ts';
 import type { DesiredContainer, FoundContainer } from './container.ts';
 import { byNumber } from './names.ts';
+import { runSettingsEntries } from './run-settings.ts';
 
 export const CLUSTER_LABEL = 'rollcall.cluster';
 const NODE_LABEL = 'rollcall.node';
@@ -14,14 +15,12 @@ const SLOT_LABEL = 'rollcall.place';
 const PLACEHOLDER_LABEL = 'rollcall.memory';
 
 const port = v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(65_535));
-const texts = v.record(v.string(), v.string());
-const limit = v.pipe(v.number(), v.gtValue(0));
 const specLabel = v.pipe(
   v.string(),
   v.parseJson(),
   v.object({
     image: v.string(),
-    env: texts,
+    env: v.record(v.string(), v.string()),
     service: v.exactOptional(v.string()),
     routes: v.exactOptional(v.array(v.string())),
     published: v.exactOptional(
@@ -35,12 +34,7 @@ const specLabel = v.pipe(
       }),
     ),
     app: v.exactOptional(v.object({ name: v.string(), connected: v.boolean() })),
-    volumes: v.exactOptional(texts),
-    memory: v.exactOptional(limit),
-    cpus: v.exactOptional(limit),
-    networks: v.exactOptional(v.array(v.string())),
-    labels: v.exactOptional(texts),
-    secrets: v.exactOptional(texts),
+    ...runSettingsEntries,
   }),
 );
 const labels = v.object({

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { RunSettings } from '../cluster/container.ts';
+import type { RunSettings } from '../cluster/run-settings.ts';
 import { changedRunSettings } from './run-settings.ts';
 
 const before: RunSettings = {

@@ -1,4 +1,5 @@
-import type { Environment, RunSettings } from '../cluster/container.ts';
+import type { Environment } from '../cluster/container.ts';
+import type { RunSettings } from '../cluster/run-settings.ts';
 import { type RunOptions, targetOf } from '../command-line/run-options.ts';
 import { changedEnvironment } from './environment.ts';
 

@@ -25,7 +25,10 @@ export function createOptions(cluster: string, container: DesiredContainer) {
   const { node, spec } = container;
   const { env, published } = spec;
   const ports = portBindings(published, env, node === balancerName(0));
-  const volumes = [...Object.values(spec.volumes ?? {}), ...certificatesOf(cluster, published)];
+  const volumes = [
+    ...Object.values({ ...spec.volumes, ...container.inheritedVolumes }),
+    ...certificatesOf(cluster, published),
+  ];
   const anonymous = volumes.filter((volume) => targetOf(volume) === volume);
   // The names that nodes join through when ROLLCALL_JOIN is not set.
   const Aliases = [...settings.join.fallback, node];

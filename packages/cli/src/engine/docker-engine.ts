@@ -1,27 +1,15 @@
 import type { Readable } from 'node:stream';
-import {
-  archiveOf,
-  type Docker,
-  type DockerVariables,
-  entriesOf,
-  execIn,
-  linesOf,
-  progressError,
-  statusOf,
-} from '@rollcall/docker';
+import { archiveOf, type Docker, type DockerVariables, entriesOf, execIn, linesOf } from '@rollcall/docker';
 import type Dockerode from 'dockerode';
-import type { ContainerState, DesiredContainer, Environment } from '../cluster/container.ts';
-import { CliError } from '../errors.ts';
-import { buildFrom, hasScandir } from '../wrap/docker-images.ts';
-import { type FinishedImage, variablesOf } from '../wrap/image.ts';
-import type { Recipe } from '../wrap/recipe.ts';
+import type { ContainerState, DesiredContainer } from '../cluster/container.ts';
+import { variablesOf } from '../wrap/image.ts';
 import { createOptions } from './create-options.ts';
+import { DockerImageStore } from './docker-image-store.ts';
 import type {
   ContainerCreation,
   ContainerLife,
   Engine,
   EngineContainer,
-  EngineImage,
   EngineNetwork,
   ExecResult,
   FileForContainer,
@@ -30,20 +18,14 @@ import type {
   StdoutOptions,
 } from './engine.ts';
 import { doesNotRun, engineError } from './engine-error.ts';
-import { hasRuntime } from './image-runtime.ts';
 import { stdoutLines } from './stdout-lines.ts';
 
-const EMPTY_IMAGE = 'rollcall/empty';
-
 /** A Docker engine, or one that speaks its API. */
-export class DockerEngine implements Engine {
-  readonly host: string;
+export class DockerEngine extends DockerImageStore implements Engine {
   readonly variables: DockerVariables;
-  readonly #docker: Docker;
 
   constructor(docker: Docker, host: string, variables: DockerVariables = { DOCKER_HOST: host }) {
-    this.#docker = docker;
-    this.host = host;
+    super(docker, host);
     this.variables = variables;
   }
 
@@ -52,31 +34,31 @@ export class DockerEngine implements Engine {
   }
 
   async containers(): Promise<EngineContainer[]> {
-    const all = await this.#ask('list its containers', this.#docker.listContainers({ all: true }));
+    const all = await this.ask('list its containers', this.docker.listContainers({ all: true }));
     return all.map(asContainer);
   }
 
   async network(name: string): Promise<EngineNetwork | undefined> {
-    const all = await this.#ask('list its networks', this.#docker.listNetworks());
+    const all = await this.ask('list its networks', this.docker.listNetworks());
     const found = all.find((network) => network.Name === name);
     return found && { id: found.Id, labels: found.Labels ?? {} };
   }
 
   async networkMode(id: string): Promise<string> {
     // Podman's list of containers does not have it.
-    const inspected = this.#docker.getContainer(id).inspect();
-    return (await this.#ask('inspect a container', inspected)).HostConfig.NetworkMode ?? '';
+    const inspected = this.docker.getContainer(id).inspect();
+    return (await this.ask('inspect a container', inspected)).HostConfig.NetworkMode ?? '';
   }
 
   async processors(): Promise<number> {
-    return (await this.#ask('describe itself', this.#docker.info())).NCPU;
+    return (await this.ask('describe itself', this.docker.info())).NCPU;
   }
 
   async canPublishAt(address: string, imageId: string): Promise<boolean> {
     const port = '1/tcp';
-    const container = await this.#ask(
+    const container = await this.ask(
       `make a container that tries ${address}`,
-      this.#docker.createContainer({
+      this.docker.createContainer({
         Image: imageId,
         Entrypoint: ['true'],
         ExposedPorts: { [port]: {} },
@@ -97,144 +79,59 @@ export class DockerEngine implements Engine {
   }
 
   async networkUsers(id: string): Promise<string[]> {
-    const { Containers } = await this.#ask('inspect a network', this.#docker.getNetwork(id).inspect());
+    const { Containers } = await this.ask('inspect a network', this.docker.getNetwork(id).inspect());
     return Object.values(Containers ?? {}).map(({ Name }) => Name);
   }
 
   async createNetwork(name: string, labels: Readonly<Record<string, string>>): Promise<void> {
     const options = { Name: name, CheckDuplicate: true, Labels: labels };
-    await this.#ask(`make the network ${name}`, this.#docker.createNetwork(options));
+    await this.ask(`make the network ${name}`, this.docker.createNetwork(options));
   }
 
   async removeNetwork(id: string): Promise<void> {
-    await this.#ask('remove a network', this.#docker.getNetwork(id).remove());
+    await this.ask('remove a network', this.docker.getNetwork(id).remove());
   }
 
   async connect(network: string, containerId: string): Promise<void> {
-    const connected = this.#docker.getNetwork(network).connect({ Container: containerId });
-    await this.#ask(`connect a container to the network ${network}`, connected);
+    const connected = this.docker.getNetwork(network).connect({ Container: containerId });
+    await this.ask(`connect a container to the network ${network}`, connected);
   }
 
   async disconnect(network: string, containerId: string): Promise<void> {
-    const disconnected = this.#docker.getNetwork(network).disconnect({ Container: containerId });
-    await this.#ask(`disconnect a container from the network ${network}`, disconnected, [404]);
-  }
-
-  async imageId(name: string): Promise<string | undefined> {
-    return (await this.#image(name))?.Id;
-  }
-
-  async imageVariables(name: string): Promise<Environment> {
-    return variablesOf((await this.#image(name))?.Config ?? {});
-  }
-
-  async hasRuntime(image: string): Promise<boolean> {
-    const found = await this.#image(image);
-    if (found === undefined || !hasRuntime(found.Config)) return false;
-    // Others call their first process /init, too.
-    if (hasRuntime({ ...found.Config, Entrypoint: null })) return true;
-    return await this.#ask(`look into the image ${image}`, hasScandir(this.#docker, found.Id));
-  }
-
-  async finishedImage(name: string): Promise<FinishedImage | undefined> {
-    const found = await this.#image(name);
-    return found && { id: found.Id, config: found.Config };
-  }
-
-  async pullImage(reference: string, onProgress: () => void): Promise<void> {
-    const what = `pull ${reference}`;
-    const stream = await this.#ask(what, this.#docker.pull(reference));
-    const problem = await this.#ask(what, progressError(this.#docker, stream, onProgress));
-    if (problem !== undefined) throw engineError(this.host, what, new Error(problem));
-  }
-
-  async tagImage(image: string, name: string): Promise<void> {
-    const [repo = name, tag = 'latest'] = name.split(':');
-    await this.#ask(`name the image ${name}`, this.#docker.getImage(image).tag({ repo, tag }));
-  }
-
-  async removeImage(name: string): Promise<void> {
-    await this.#ask(`remove the image ${name}`, this.#docker.getImage(name).remove(), [404]);
-  }
-
-  async buildCarried(folder: string, image: string, onStep: (line: string) => void): Promise<void> {
-    const { buildCarried, ImageError } = await import('@rollcall/images');
-    const engine = { docker: this.#docker, host: this.host };
-    await buildCarried(engine, folder, image, { progress: onStep }).catch((error: unknown) => {
-      if (!(error instanceof ImageError)) throw engineError(this.host, `build the image ${image}`, error);
-      const [problem = '', ...output] = error.message.split('\n');
-      throw new CliError('BUILD_FAILED', problem.replace(/[.:]$/, ''), { advice: output, cause: error });
-    });
-  }
-
-  async images(): Promise<EngineImage[]> {
-    const all = await this.#ask('list its images', this.#docker.listImages());
-    return all.map(({ Id, RepoTags, Labels }) => ({ id: Id, names: RepoTags ?? [], labels: Labels ?? {} }));
-  }
-
-  async saveImages(names: readonly string[]): Promise<NodeJS.ReadableStream> {
-    return await this.#ask('save images', this.#docker.getImages({ names }));
-  }
-
-  async loadImages(archive: NodeJS.ReadableStream): Promise<void> {
-    const what = 'load images';
-    const stream = await this.#ask(what, this.#docker.loadImage(archive));
-    const problem = await this.#ask(what, progressError(this.#docker, stream));
-    if (problem !== undefined) throw engineError(this.host, what, new Error(problem));
-  }
-
-  async buildImage(tag: string, recipe: Recipe, labels: Readonly<Record<string, string>>): Promise<string> {
-    return await this.#ask(`build the image ${tag}`, buildFrom(this.#docker, tag, recipe, labels));
+    const disconnected = this.docker.getNetwork(network).disconnect({ Container: containerId });
+    await this.ask(`disconnect a container from the network ${network}`, disconnected, [404]);
   }
 
   async creation(id: string): Promise<ContainerCreation | undefined> {
-    const inspected = this.#docker.getContainer(id).inspect();
-    const found = await this.#ask('inspect a container', inspected, [404]);
+    const inspected = this.docker.getContainer(id).inspect();
+    const found = await this.ask('inspect a container', inspected, [404]);
     return found && { hostname: found.Config.Hostname, env: variablesOf(found.Config) };
   }
 
   async userOf(id: string): Promise<string> {
-    return (await this.#ask('inspect a container', this.#docker.getContainer(id).inspect())).Config.User;
+    return (await this.ask('inspect a container', this.docker.getContainer(id).inspect())).Config.User;
   }
 
   async reserve(name: string, labels: Readonly<Record<string, string>>): Promise<string | undefined> {
-    const images = await this.#ask('list its images', this.#docker.listImages());
-    // Any image will do. The balancer's is in use anyway, so this does not keep a build or its user from removing it.
-    const isBalancer = (tag: string) => /(^|\/)rollcall\/haproxy:/.test(tag);
-    const balancer = images.find(({ RepoTags }) => RepoTags?.some(isBalancer));
-    const Image = (balancer ?? images.at(-1))?.Id ?? (await this.#emptyImage());
     // The engine insists on a command, though this container is never started.
-    const options = { name, Image, Labels: { ...labels }, Cmd: ['/absent'] };
-    const created = this.#docker.createContainer(options);
-    return (await this.#ask(`make the container ${name}`, created, [409]))?.id;
-  }
-
-  /** For an engine without any image: Rollcall's own are only made or pulled under the lock. */
-  async #emptyImage(): Promise<string> {
-    const imported = this.#docker.importImage(archiveOf({}), { repo: EMPTY_IMAGE, tag: 'latest' });
-    await this.#ask('make an empty image', progressError(this.#docker, await imported));
-    return EMPTY_IMAGE;
-  }
-
-  async #image(name: string): Promise<Dockerode.ImageInspectInfo | undefined> {
-    return await this.#ask(`inspect the image ${name}`, this.#docker.getImage(name).inspect(), [404]);
+    const options = { name, Image: await this.anyImage(), Labels: { ...labels }, Cmd: ['/absent'] };
+    const created = this.docker.createContainer(options);
+    return (await this.ask(`make the container ${name}`, created, [409]))?.id;
   }
 
   async create(cluster: string, container: DesiredContainer): Promise<string> {
-    const { imageId, spec } = container;
-    // Lists of containers show the name, if the image was given by it.
-    const isCurrent = (await this.imageId(spec.image)) === imageId;
-    const options = { ...createOptions(cluster, container), Image: isCurrent ? spec.image : imageId };
-    const created = this.#docker.createContainer(options);
-    const { id } = await this.#ask(`make the container ${options.name}`, created);
+    const Image = await this.referenceFor(cluster, container);
+    const options = { ...createOptions(cluster, container), Image };
+    const created = this.docker.createContainer(options);
+    const { id } = await this.ask(`make the container ${options.name}`, created);
     return id;
   }
 
   async putFile(id: string, file: FileForContainer): Promise<void> {
     const { path, content, mode, owner } = file;
     const archive = archiveOf({ [path]: { content, mode, uid: owner, gid: owner } });
-    const put = this.#docker.getContainer(id).putArchive(archive, { path: '/' });
-    await this.#ask(`put ${path} into a container`, put);
+    const put = this.docker.getContainer(id).putArchive(archive, { path: '/' });
+    await this.ask(`put ${path} into a container`, put);
   }
 
   async readFile(id: string, path: string): Promise<string | undefined> {
@@ -242,28 +139,28 @@ export class DockerEngine implements Engine {
   }
 
   async readBytes(id: string, path: string): Promise<Buffer | undefined> {
-    const reading = this.#docker.getContainer(id).getArchive({ path });
-    const archive = await this.#ask(`read ${path} from a container`, reading, [404]);
+    const reading = this.docker.getContainer(id).getArchive({ path });
+    const archive = await this.ask(`read ${path} from a container`, reading, [404]);
     return archive && (await entriesOf(archive))[0]?.content;
   }
 
   async start(id: string): Promise<void> {
-    await this.#ask('start a container', this.#docker.getContainer(id).start(), [304]);
+    await this.ask('start a container', this.docker.getContainer(id).start(), [304]);
   }
 
   async stop(id: string): Promise<void> {
-    await this.#ask('stop a container', this.#docker.getContainer(id).stop(), [304, 404]);
+    await this.ask('stop a container', this.docker.getContainer(id).stop(), [304, 404]);
   }
 
   async remove(id: string): Promise<void> {
     // 409: it is already being removed.
-    const removed = this.#docker.getContainer(id).remove({ force: true, v: true });
-    await this.#ask('remove a container', removed, [404, 409]);
+    const removed = this.docker.getContainer(id).remove({ force: true, v: true });
+    await this.ask('remove a container', removed, [404, 409]);
   }
 
   async life(id: string): Promise<ContainerLife> {
-    const inspected = this.#docker.getContainer(id).inspect();
-    const { Created, State, RestartCount } = await this.#ask('inspect a container', inspected);
+    const inspected = this.docker.getContainer(id).inspect();
+    const { Created, State, RestartCount } = await this.ask('inspect a container', inspected);
     return {
       state: State.Status as ContainerState,
       createdAt: new Date(Created),
@@ -277,7 +174,7 @@ export class DockerEngine implements Engine {
 
   async exec(id: string, command: readonly string[]): Promise<ExecResult | undefined> {
     try {
-      return await execIn(this.#docker.getContainer(id), command);
+      return await execIn(this.docker.getContainer(id), command);
     } catch (error) {
       if (doesNotRun(error)) return undefined;
       throw engineError(this.host, `run ${command.join(' ')} in a container`, error);
@@ -285,17 +182,17 @@ export class DockerEngine implements Engine {
   }
 
   async *logs(id: string, { follow, tail, timestamps = false, signal }: LogOptions): AsyncGenerator<string> {
-    const container = this.#docker.getContainer(id);
+    const container = this.docker.getContainer(id);
     const lines = tail === 'all' ? {} : { tail };
     const options = { stdout: true, stderr: true, timestamps, ...lines };
     const what = "read a container's log";
     if (!follow) {
-      const all = await this.#ask(what, container.logs({ ...options, follow: false }));
+      const all = await this.ask(what, container.logs({ ...options, follow: false }));
       for await (const { text } of linesOf([all])) yield text;
       return;
     }
     const given = { ...options, follow: true as const, ...(signal && { abortSignal: signal }) };
-    const stream = (await this.#ask(what, container.logs(given))) as Readable;
+    const stream = (await this.ask(what, container.logs(given))) as Readable;
     try {
       for await (const { text } of linesOf(stream)) yield text;
     } catch (error) {
@@ -306,34 +203,22 @@ export class DockerEngine implements Engine {
   }
 
   async *stdout(id: string, { follow, signal, since }: StdoutOptions): AsyncGenerator<StdoutLine> {
-    const container = this.#docker.getContainer(id);
+    const container = this.docker.getContainer(id);
     const seconds = since ? { since: Math.floor(Date.parse(since) / 1000) } : {};
     const options = { stdout: true, stderr: false, timestamps: true, ...seconds };
     const what = "read a container's log";
     if (!follow) {
-      yield* stdoutLines([await this.#ask(what, container.logs({ ...options, follow: false }))]);
+      yield* stdoutLines([await this.ask(what, container.logs({ ...options, follow: false }))]);
       return;
     }
     const given = { ...options, follow: true as const, ...(signal && { abortSignal: signal }) };
-    const stream = (await this.#ask(what, container.logs(given))) as Readable;
+    const stream = (await this.ask(what, container.logs(given))) as Readable;
     try {
       yield* stdoutLines(stream);
     } catch (error) {
       if (!signal?.aborted) throw engineError(this.host, what, error);
     } finally {
       stream.destroy();
-    }
-  }
-
-  /** Waits for an answer; undefined for these statuses, which say that there is nothing to do, or no such thing. */
-  #ask<T>(what: string, answer: Promise<T>): Promise<T>;
-  #ask<T>(what: string, answer: Promise<T>, nothing: readonly number[]): Promise<T | undefined>;
-  async #ask<T>(what: string, answer: Promise<T>, nothing: readonly number[] = []): Promise<T | undefined> {
-    try {
-      return await answer;
-    } catch (error) {
-      if (nothing.includes(statusOf(error) ?? 0)) return undefined;
-      throw engineError(this.host, what, error);
     }
   }
 }

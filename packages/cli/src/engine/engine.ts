@@ -1,7 +1,6 @@
 import type { DockerVariables } from '@rollcall/docker';
 import type { ContainerState, DesiredContainer, Environment } from '../cluster/container.ts';
-import type { FinishedImage } from '../wrap/image.ts';
-import type { Recipe } from '../wrap/recipe.ts';
+import type { ImageStore } from './image-store.ts';
 
 /** Any container on the engine. */
 export interface EngineContainer {
@@ -17,13 +16,6 @@ export interface EngineContainer {
   readonly networks: readonly string[];
   /** TCP ports of the engine's machine that lead to it. */
   readonly published: readonly { readonly bind: string; readonly port: number }[];
-}
-
-export interface EngineImage {
-  readonly id: string;
-  /** `name:tag` */
-  readonly names: readonly string[];
-  readonly labels: Readonly<Record<string, string>>;
 }
 
 export interface EngineNetwork {
@@ -93,7 +85,7 @@ export interface StdoutLine {
  * Every method throws `CliError`: `ENGINE_ABSENT` when nothing answers any more, `ENGINE_FAILED` when the engine
  * refuses, with its own words.
  */
-export interface Engine {
+export interface Engine extends ImageStore {
   /** Where it is, as a value for DOCKER_HOST. */
   readonly host: string;
   /** For child processes that are to use the same engine. */
@@ -116,38 +108,6 @@ export interface Engine {
   connect(network: string, containerId: string): Promise<void>;
   /** Does nothing when either is gone, or they are not connected. */
   disconnect(network: string, containerId: string): Promise<void>;
-  /** The ID of an image; undefined where the engine does not have it. */
-  imageId(name: string): Promise<string | undefined>;
-  /** The variables that an image sets; none where the engine does not have it. */
-  imageVariables(name: string): Promise<Environment>;
-  /** Whether containers of an image are nodes: it is one of Rollcall's, or built from one. */
-  hasRuntime(image: string): Promise<boolean>;
-  /** What an image sets for its containers; undefined where the engine does not have it. */
-  finishedImage(name: string): Promise<FinishedImage | undefined>;
-  /**
-   * Gets an image from its registry.
-   *
-   * @param onProgress called at each sign that it is on its way
-   */
-  pullImage(reference: string, onProgress: () => void): Promise<void>;
-  /** Gives an image one more name, which another image may have had. */
-  tagImage(image: string, name: string): Promise<void>;
-  /** Takes a name from an image, and removes it where that was the last one. Does nothing where it is gone. */
-  removeImage(name: string): Promise<void>;
-  /**
-   * Builds one of Rollcall's images, and its parents where they are missing, from a folder that has the sources.
-   *
-   * @throws CliError also `BUILD_FAILED`
-   */
-  buildCarried(folder: string, image: string, onStep: (line: string) => void): Promise<void>;
-  /** All images with a name. */
-  images(): Promise<EngineImage[]>;
-  /** Images and their names as an archive, as `docker save`. */
-  saveImages(names: readonly string[]): Promise<NodeJS.ReadableStream>;
-  /** Takes such an archive, compressed or not. */
-  loadImages(archive: NodeJS.ReadableStream): Promise<void>;
-  /** @returns the new image's ID */
-  buildImage(tag: string, recipe: Recipe, labels: Readonly<Record<string, string>>): Promise<string>;
   /** What a container was created with; undefined when it is gone. */
   creation(id: string): Promise<ContainerCreation | undefined>;
   /** The user of a container, as its image or who created it wrote it; empty for root. */

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import type { EngineContainer, EngineImage } from '../engine/engine.ts';
+import type { EngineContainer } from '../engine/engine.ts';
+import type { EngineImage } from '../engine/image-store.ts';
 import { ownNames, usersOf } from './removable.ts';
 
 const labelsOf = (title: string) => ({

@@ -1,5 +1,6 @@
 import { LOCK_LABEL } from '../cluster/lock.ts';
-import type { EngineContainer, EngineImage } from '../engine/engine.ts';
+import type { EngineContainer } from '../engine/engine.ts';
+import type { EngineImage } from '../engine/image-store.ts';
 import { MADE_FROM } from '../wrap/node-image.ts';
 import { ownName, versionOf } from './own-images.ts';
 
