@@ -17,6 +17,7 @@ import * as paths from './paths.ts';
 import { STATS_PORT, WEB_PORT } from './ports.ts';
 import { Reconciler } from './reconciliation/reconciler.ts';
 import { metricsText } from './requests/metrics.ts';
+import { NodeResponseCounter } from './requests/node-responses.ts';
 import { RequestSource } from './requests/request-source.ts';
 import { RequestStatistics } from './requests/request-statistics.ts';
 import { SharedRates } from './requests/shared-rates.ts';
@@ -43,6 +44,7 @@ export { backendAndPortsOf } from './haproxy/backends-and-ports.ts';
 export type { HistoryEntry } from './history/event-history.ts';
 export type { EventName } from './history/server-events.ts';
 export type { HostStatus, HttpsStatus } from './https/status.ts';
+export type { NodeResponses, ResponseCount } from './requests/node-responses.ts';
 export type { FailedRequest, RecentRequests } from './requests/request-statistics.ts';
 export type { RefusedRoute } from './routes/routing.ts';
 export { backendFor } from './server.ts';
@@ -87,7 +89,16 @@ async function start(context: Context<BalancerConfig>): Promise<Balancer> {
   const history = new EventHistory(paths.EVENT_HISTORY_FILE, log);
   await history.load();
   const requests = new RequestStatistics();
-  await RequestSource.listen(paths.REQUESTS_SOCKET, (request) => requests.add(request), log);
+  const responses = new NodeResponseCounter(context.view());
+  context.cluster.on('view', (view) => responses.follow(view));
+  await RequestSource.listen(
+    paths.REQUESTS_SOCKET,
+    (request) => {
+      requests.add(request);
+      responses.add(request);
+    },
+    log,
+  );
   const configuration = new ConfigurationUpdater({
     paths: {
       configuration: paths.CONFIGURATION_FILE,
@@ -155,7 +166,12 @@ async function start(context: Context<BalancerConfig>): Promise<Balancer> {
     paths.HANDLER_SOCKET,
     paths.PAGE_FOLDER,
     {
-      state: () => ({ node: node.name, ...balancer.status(), requests: requests.recent() }),
+      state: () => ({
+        node: node.name,
+        ...balancer.status(),
+        requests: requests.recent(),
+        responses: responses.list(),
+      }),
       rates: () => rates.own,
       metrics: () => metricsText({ requests: requests.services, ...balancer.status() }),
     },
