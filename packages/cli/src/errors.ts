@@ -26,6 +26,7 @@ const EXIT_CODES = {
   NODE_DOWN: EXIT.failed,
   APP_UNFIT: EXIT.failed,
   NOT_READY: EXIT.failed,
+  BAD_RESPONSES: EXIT.failed,
   ROUTE_REFUSED: EXIT.failed,
   NOT_DRAINED: EXIT.failed,
   NETWORK_IN_USE: EXIT.failed,

@@ -16,6 +16,7 @@ export function foundContainer(node: string, more: Partial<FoundContainer> = {})
     state: 'running',
     createdAt: new Date(0),
     networks: ['rollcall'],
+    mounts: [],
     ...more,
   };
 }
@@ -36,6 +37,7 @@ export function engineContainer(name: string, more: Partial<EngineContainer> = {
     createdAt: new Date(0),
     networks: ['bridge'],
     published: [],
+    mounts: [],
     ...more,
   };
 }

@@ -1,14 +1,10 @@
 import { execFile } from 'node:child_process';
-import { readdir, readFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { buildImage, connectEngine } from '@rollcall/engine';
 import { AMPLE_TIME, request, Stage } from '@rollcall/testkit';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ClusterUnderTest, lostDuring } from './cluster-under-test.ts';
-
-const workspace = fileURLToPath(new URL('../../..', import.meta.url));
+import { appImage, ClusterUnderTest, lostDuring } from './cluster-under-test.ts';
 
 let stage: Stage;
 let cluster: ClusterUnderTest;
@@ -22,26 +18,6 @@ afterAll(async () => {
   await cluster?.close();
   await stage?.close();
 });
-
-/** The image of an app in `apps/`. @returns its name */
-async function appImage(name: string, more: Readonly<Record<string, Buffer>> = {}): Promise<string> {
-  const folder = new URL(`apps/${name}/`, import.meta.url);
-  const context = new Map(Object.entries(more).map(([file, content]) => [file, { content, mode: 0o755 }]));
-  for (const file of await readdir(folder)) {
-    context.set(file, { content: await readFile(new URL(file, folder)), mode: 0o644 });
-  }
-  const image = `${stage.id}-${name}`;
-  stage.ownImage(image);
-  stage.ownImage(`${image}:node`);
-  await buildImage(await connectEngine({ workspace }), {
-    context,
-    dockerfile: 'Dockerfile',
-    tags: [image],
-    labels: stage.labels,
-    onLine: () => undefined,
-  });
-  return image;
-}
 
 /** Another Node than the runtime's. */
 async function node22(): Promise<Buffer> {
@@ -61,17 +37,17 @@ describe('an image that knows nothing of Rollcall', () => {
   it.each<[string, () => Promise<string>, object]>([
     [
       'flask',
-      () => appImage('flask'),
+      () => appImage(stage, 'flask'),
       {
         ...{ user: 33, zone: 'JST', directory: '/srv' },
         variables: expect.arrayContaining(['LC_ALL', 'TZ']),
       },
     ],
-    ['go', () => appImage('go'), { user: 0, directory: '/', variables: usual }],
-    ['musl', () => appImage('musl'), { user: 0, directory: '/', variables: expect.any(Array) }],
+    ['go', () => appImage(stage, 'go'), { user: 0, directory: '/', variables: usual }],
+    ['musl', () => appImage(stage, 'musl'), { user: 0, directory: '/', variables: expect.any(Array) }],
     [
       'node',
-      async () => appImage('node', { node: await node22() }),
+      async () => appImage(stage, 'node', { node: await node22() }),
       { user: 0, directory: '/app', variables: usual, version: 'v22.24.0' },
     ],
   ])('%s is served, scaled, and stopped without a lost request', async (service, build, expected) => {

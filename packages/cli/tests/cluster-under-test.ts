@@ -1,3 +1,4 @@
+import { readdir, readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { buildImage, connectEngine } from '@rollcall/engine';
@@ -143,6 +144,30 @@ export async function imageWith(stage: Stage, tag: string, line: string): Promis
   stage.ownImage(image);
   await buildImage(await connectEngine({ workspace }), {
     context: new Map([['Dockerfile', { content: `FROM rollcall/webapp\n${line}\n` }]]),
+    dockerfile: 'Dockerfile',
+    tags: [image],
+    labels: stage.labels,
+    onLine: () => undefined,
+  });
+  return image;
+}
+
+/** The image of an app in `apps/`. @returns its name */
+export async function appImage(
+  stage: Stage,
+  name: string,
+  more: Readonly<Record<string, Buffer>> = {},
+): Promise<string> {
+  const folder = new URL(`apps/${name}/`, import.meta.url);
+  const context = new Map(Object.entries(more).map(([file, content]) => [file, { content, mode: 0o755 }]));
+  for (const file of await readdir(folder)) {
+    context.set(file, { content: await readFile(new URL(file, folder)), mode: 0o644 });
+  }
+  const image = `${stage.id}-${name}`;
+  stage.ownImage(image);
+  stage.ownImage(`${image}:node`);
+  await buildImage(await connectEngine({ workspace }), {
+    context,
     dockerfile: 'Dockerfile',
     tags: [image],
     labels: stage.labels,

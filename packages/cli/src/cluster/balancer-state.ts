@@ -1,4 +1,4 @@
-import type { RecentRequests } from '@rollcall/haproxy-handler';
+import type { NodeResponses, RecentRequests } from '@rollcall/haproxy-handler';
 import * as v from 'valibot';
 import type { Engine } from '../engine/engine.ts';
 import { execProgram } from '../engine/exec-program.ts';
@@ -14,8 +14,11 @@ export interface BalancerState {
     readonly isClosed?: boolean;
   }[];
   readonly requests: readonly Omit<RecentRequests, 'steps'>[];
+  /** Balancers of earlier releases do not count these. */
+  readonly responses?: readonly NodeResponses[];
 }
 
+const count = v.object({ responses: v.number(), errors: v.number() });
 const State = v.object({
   services: v.array(
     v.object({
@@ -43,6 +46,9 @@ const State = v.object({
         }),
       ),
     }),
+  ),
+  responses: v.exactOptional(
+    v.array(v.object({ node: v.string(), total: count, recent: count, failing: v.array(v.string()) })),
   ),
 });
 

@@ -1,6 +1,7 @@
 /** A container of a cluster: what it should be, what it is, and how the two differ. */
 import { isDeepStrictEqual } from 'node:util';
 import type { ComposeOrigin } from '../compose/origin.ts';
+import type { Mount } from './mounts.ts';
 import { type RunSettings, runSettingsDifferences } from './run-settings.ts';
 
 export type Role = 'balancer' | 'backend';
@@ -78,6 +79,8 @@ export interface FoundContainer {
   readonly createdAt: Date;
   /** Those that it is connected to, the cluster's included. */
   readonly networks: readonly string[];
+  /** Without Rollcall's own volumes. */
+  readonly mounts: readonly Mount[];
   /** Shared by a container, those that it replaced and those that replace it: the ID of the first of them. */
   readonly slot: string;
   /** As in `DesiredContainer`; it may have been started since. */

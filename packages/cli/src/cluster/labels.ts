@@ -75,8 +75,8 @@ export function containersOf(cluster: string, all: readonly EngineContainer[]): 
       [SLOT_LABEL]: slot = container.id,
       [PLACEHOLDER_LABEL]: placeholder,
     } = parsed.output;
-    const { id, name, imageId, state, createdAt, networks } = container;
-    const known = { id, name, node, role, service, imageId, state, createdAt, networks, spec, slot };
+    const { id, name, imageId, state, createdAt, networks, mounts } = container;
+    const known = { id, name, node, role, service, imageId, state, createdAt, networks, mounts, spec, slot };
     return [{ ...known, ...(placeholder !== undefined && { isPlaceholder: true as const }) }];
   });
   const rank = ({ role }: FoundContainer) => (role === 'balancer' ? 0 : 1);

@@ -27,7 +27,7 @@ class FakeEngine implements Pick<Engine, 'reserve' | 'containers' | 'putFile' | 
     if ([...this.#all.values()].some((each) => each.name === name)) return undefined;
     this.#lastId += 1;
     const id = String(this.#lastId);
-    const plain = { imageId: 'x', networkMode: '', networks: [], published: [] };
+    const plain = { imageId: 'x', networkMode: '', networks: [], published: [], mounts: [] };
     this.#all.set(id, { ...plain, id, name, labels, state: 'created', createdAt: new Date(0) });
     return id;
   }

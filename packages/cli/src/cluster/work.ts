@@ -16,28 +16,40 @@ export interface Work extends Cluster {
   readonly readyLimitMs: number;
   /** How long new nodes must serve without a fault before they replace others. */
   readonly watchMs: number;
+  /** Whether new nodes get empty anonymous volumes instead of those of the nodes that they replace. */
+  readonly renewsVolumes: boolean;
   /** With the gossip key, for every container of the cluster; undefined where Compose gives it to them. */
   readonly keyFile: Omit<FileForContainer, 'owner'> | undefined;
   /** Those that new containers may need. */
   readonly secrets: SecretTexts;
 }
 
+/** The options of a command that `Work` takes, with times in seconds. */
+export interface WorkOptions {
+  readonly 'ready-limit'?: number;
+  readonly watch?: number;
+  readonly 'renew-anon-volumes'?: boolean;
+}
+
 /**
- * @param limits in seconds, as the command's options have them
  * @param secrets those on the command line
  */
 export async function workOn(
   cluster: Cluster,
   { stderr, signal }: Pick<Host, 'stderr' | 'signal'>,
-  limits: { readonly 'ready-limit'?: number; readonly watch?: number } = {},
+  options: WorkOptions = {},
   secrets: SecretTexts = new Map(),
 ): Promise<Work> {
-  const { 'ready-limit': readyLimit = READY_LIMIT_SECONDS, watch = WATCH_SECONDS } = limits;
+  const { 'ready-limit': readyLimit = READY_LIMIT_SECONDS, watch = WATCH_SECONDS } = options;
   return {
     ...cluster,
     read: () => readCluster(cluster),
-    ...{ progress: new Progress(stderr), signal, secrets },
-    ...{ readyLimitMs: readyLimit * 1000, watchMs: watch * 1000 },
+    progress: new Progress(stderr),
+    signal,
+    secrets,
+    readyLimitMs: readyLimit * 1000,
+    watchMs: watch * 1000,
+    renewsVolumes: options['renew-anon-volumes'] === true,
     keyFile: { path: KEY_FILE, content: `${await gossipKey(cluster)}\n`, mode: 0o400 },
   };
 }

@@ -1,6 +1,7 @@
 import { isNodeName, type Route } from '@rollcall/membership';
 import { DEFAULT_SERVICE, routesVariable, serviceVariable } from '../cluster/service-variables.ts';
 import { CliError } from '../errors.ts';
+import { ORDERS } from '../reconcile/order.ts';
 import { flag, list, type Option, pairs, wholeNumber, word } from './options.ts';
 
 export const DEFAULT_CLUSTER = 'rollcall';
@@ -122,10 +123,23 @@ export const readyLimit = wholeNumber({
 export const WATCH_SECONDS = 5;
 
 export const watch = wholeNumber({
-  about: 'How long new nodes must serve without a fault before they replace the old ones, in seconds',
+  about:
+    'How long new nodes must serve without a fault before they replace the old ones, in seconds; with 0, their responses are not checked',
   fallback: WATCH_SECONDS,
   min: 0,
   max: 3600,
+});
+
+export const order = word({
+  about:
+    'Whether a new node starts before the old one stops (start-first) or after it (stop-first), for this command',
+  otherwise: 'stop-first for a node that has a writable volume to itself, else start-first',
+  allowed: ORDERS.join(' or '),
+  read: (text) => ORDERS.find((each) => each === text.toLowerCase()),
+});
+
+export const renewAnonVolumes = flag({
+  about: 'Give new nodes fresh anonymous volumes instead of those of the nodes that they replace',
 });
 
 export function image(settings: { readonly about: string; readonly otherwise?: string }) {

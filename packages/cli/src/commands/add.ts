@@ -24,9 +24,9 @@ import { readOverview } from '../overview/overview.ts';
 import { resultText } from '../overview/result-text.ts';
 import { notReady } from '../readiness/not-ready.ts';
 import { remove } from '../reconcile/lifecycle.ts';
-import type { Step } from '../reconcile/plan.ts';
 import { apply, requireFreeNames } from '../reconcile/reconcile.ts';
 import { sidecarsOf } from '../reconcile/sidecars.ts';
+import type { Step } from '../reconcile/steps.ts';
 import { paintFor } from '../terminal/text.ts';
 
 const SIDECAR_IMAGE = 'rollcall/sidecar';

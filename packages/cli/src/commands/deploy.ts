@@ -1,5 +1,5 @@
 import { findCluster, findModel, requireBalancer } from '../cluster/cluster.ts';
-import { isLive } from '../cluster/container.ts';
+import { type FoundContainer, isLive } from '../cluster/container.ts';
 import { currentPrefix, nodesOf, slotsOf } from '../cluster/nodes.ts';
 import { DEFAULT_SERVICE } from '../cluster/service-variables.ts';
 import { workOn } from '../cluster/work.ts';
@@ -9,7 +9,9 @@ import {
   DEFAULT_CLUSTER,
   image,
   nodesAtATime,
+  order,
   readyLimit,
+  renewAnonVolumes,
   serviceName,
   watch,
 } from '../command-line/common-options.ts';
@@ -29,7 +31,7 @@ const files: Option<readonly string[]> = {
 };
 
 const options = {
-  image: image({ about: 'The image, which the engine must have; with --compose a service' }),
+  image: image({ about: 'The image; with --compose a service' }),
   services: list(
     word({
       about: 'With --compose: more services',
@@ -41,6 +43,8 @@ const options = {
   file: files,
   service: serviceName({ about: 'The service', otherwise: DEFAULT_SERVICE }),
   'at-a-time': nodesAtATime({ otherwise: '1; with --compose all' }),
+  order,
+  'renew-anon-volumes': renewAnonVolumes,
   'ready-limit': readyLimit,
   watch,
   cluster: clusterName({ otherwise: `${DEFAULT_CLUSTER}; with --compose the project of the compose file` }),
@@ -50,12 +54,12 @@ export const deploy = defineCommand({
   usage: 'deploy [image] [services..]',
   about: 'replace the nodes of a service with ones of another image; no request is lost',
   more:
-    'New nodes come first. When every balancer has sent them requests for as long as --watch says, as many old ones are ' +
-    'drained and stopped. When a new one fails before all have proved themselves, the old nodes are started again, the ' +
-    'new ones are removed, and the end of its log is shown. New nodes have new names: s1, s2 are followed by s3, s4, and ' +
-    'these by s1, s2. Nodes of other services are left alone.\n' +
-    'With --compose it does the same for containers that Docker Compose has made: those of the given services, else of ' +
-    'all that have an app, where they differ from the compose file. Their number stays.',
+    'New nodes start first. After they have served for the time in --watch, as many old nodes are drained and stopped. ' +
+    'A node that has a writable volume to itself stops before its successor starts, and the balancers hold its requests. ' +
+    'If a new node crashes, does not become ready, or responds with clearly more 5xx errors than the old nodes, the ' +
+    'deploy is rolled back. New nodes get new names: s1 and s2 are followed by s3 and s4, and these by s1 and s2.\n' +
+    'With --compose, it replaces the containers of Docker Compose that differ from the Compose file, for the given ' +
+    'services or for all that have an app. Jobs under depends_on run first. The number of containers stays the same.',
   options,
   examples: [
     ['rollcall deploy my-app:4', 'one node after the other'],
@@ -68,10 +72,10 @@ export const deploy = defineCommand({
   changes: true,
   async run(values, host) {
     requireFitting(values);
-    const { image: imageName, services, compose, file, cluster: project, ...limits } = values;
+    const { image: imageName, services, compose, file, cluster: project, order, ...limits } = values;
     if (compose) {
       const named = [imageName ?? [], services ?? []].flat();
-      host.stdout.write(await deployComposed({ services: named, files: file, project, limits }, host));
+      host.stdout.write(await deployComposed({ services: named, files: file, project, order, limits }, host));
       return;
     }
     const { cluster: name = DEFAULT_CLUSTER, service = DEFAULT_SERVICE, 'at-a-time': atATime = 1 } = values;
@@ -80,15 +84,16 @@ export const deploy = defineCommand({
     requireBalancer(found);
     const { spec } = findModel(found, service);
     const { engine, containers } = found;
-    const running = nodesOf(containers, service).filter(
-      (each) => isLive(each) || each.state === 'restarting',
-    );
-    const count = slotsOf(running).length;
+    const count = activeSlots(nodesOf(containers, service));
     const desired = {
-      ...{ service, count, prefix: currentPrefix(containers, service) },
+      service,
+      count,
+      prefix: currentPrefix(containers, service),
       spec: { ...spec, image: imageName },
       imageId: await nodeImage(engine, { ...spec, image: imageName }, host),
-      ...{ replace: true, atATime },
+      replace: true,
+      atATime,
+      order,
     };
     const steps = await reconcile({ services: [desired] }, await workOn(found, host, limits));
     const nodes = counted(count, `${service} node`);
@@ -99,6 +104,14 @@ export const deploy = defineCommand({
     );
   },
 });
+
+/** How many nodes a service has, without those that the user has stopped. */
+function activeSlots(nodes: readonly FoundContainer[]): number {
+  // After an interrupted stop-first deploy, neither container of a slot may run.
+  return slotsOf(nodes).filter(
+    ({ first, more }) => more.length > 0 || isLive(first) || first.state === 'restarting',
+  ).length;
+}
 
 /** @throws CliError `USAGE` for options of the other way to deploy */
 function requireFitting(values: ValuesOf<typeof options>): void {

@@ -5,6 +5,7 @@ import { workOn } from '../cluster/work.ts';
 import { didYouMean } from '../command-line/closest.ts';
 import { defineCommand } from '../command-line/command.ts';
 import { cluster, serviceName } from '../command-line/common-options.ts';
+import { flag } from '../command-line/options.ts';
 import { refuseComposed } from '../compose/refusal.ts';
 import { certificatesVolume } from '../engine/create-options.ts';
 import type { Engine, EngineNetwork } from '../engine/engine.ts';
@@ -15,24 +16,33 @@ import { forgetService } from '../reconcile/forget-service.ts';
 import { remove } from '../reconcile/lifecycle.ts';
 import { disconnectApps } from '../reconcile/sidecars.ts';
 import { Progress } from '../terminal/progress.ts';
+import { type KeptVolume, keptVolumesText, unusedVolumes } from '../volumes/kept.ts';
 
 /** Balancers keep a node that was killed for 30 s or so, and its service with it. */
 const FORGET_LIMIT_SECONDS = 90;
 
 export const down = defineCommand({
   usage: 'down',
-  about: 'stop a cluster, or one of its services, and remove everything of it',
+  about: 'stop and remove a cluster, or one of its services',
   more:
-    'It touches only what `rollcall` made: containers that you added keep running, and images stay.\n' +
-    'With --service it drains and removes the nodes of that service, and frees its routes. ' +
-    '`rollcall scale 0 --service NAME` keeps them for it.',
-  options: { service: serviceName({ about: 'Only this service', otherwise: 'the whole cluster' }), cluster },
+    'It removes only the containers and the network that `rollcall` created. Containers that you added keep running, ' +
+    'and images stay. Volumes are kept and listed, unless you pass --volumes.\n' +
+    'With --service, it drains and removes the nodes of that service, and releases its routes. ' +
+    'To keep the routes, use `rollcall scale 0 --service NAME` instead.',
+  options: {
+    service: serviceName({ about: 'Only this service', otherwise: 'the whole cluster' }),
+    volumes: flag({
+      about: 'Also delete the volumes of the removed containers, named and anonymous, with their data',
+    }),
+    cluster,
+  },
   examples: [
-    ['rollcall down', 'nothing of it is left on the engine'],
-    ['rollcall down --service shop', 'nothing of shop is left; all other services stay as they are'],
+    ['rollcall down', 'removes the cluster and keeps its volumes'],
+    ['rollcall down --service shop', 'removes shop; all other services stay as they are'],
+    ['rollcall down --service db --volumes', 'removes db and deletes its data'],
   ],
   changes: true,
-  async run({ cluster: name, service }, host) {
+  async run({ cluster: name, service, volumes }, host) {
     const found = await readCluster({ name, engine: await host.connect() });
     await refuseComposed(found);
     const { engine, containers } = found;
@@ -41,19 +51,42 @@ export const down = defineCommand({
       host.stderr.write([`there is no cluster "${name}"`, ...otherClusters(found), ''].join('\n'));
       return;
     }
-    if (service !== undefined) return await removeService(service, found, host);
-    await stopAll(found, host);
-    await disconnectApps(containers, found);
-    if (network) await removeNetwork(engine, name, network);
-    host.stdout.write(`${name} is down\n${certificatesNote(found)}`);
+    try {
+      if (service === undefined) await removeCluster(found, network, host);
+      else await removeService(service, found, host);
+    } finally {
+      // Also after a failure: the next run could not find the volumes of containers that are gone.
+      await settleVolumes(found, volumes, host);
+    }
   },
 });
 
-/** Authorities certify a host only a few times a week, so its certificates are kept for the next time. */
-function certificatesNote({ name, containers }: Cluster): string {
-  if (!containers.some(({ spec }) => spec?.published?.https !== undefined)) return '';
-  const volume = certificatesVolume(name);
-  return `Its certificates stay in the volume ${volume}; \`docker volume rm ${volume}\` removes them.\n`;
+async function removeCluster(found: Cluster, network: EngineNetwork | undefined, host: Host): Promise<void> {
+  const { name, engine, containers } = found;
+  await stopAll(found, host);
+  await disconnectApps(containers, found);
+  if (network) await removeNetwork(engine, name, network);
+  host.stdout.write(`${name} is down\n`);
+}
+
+/** Lists the volumes of the removed containers, or deletes them. */
+async function settleVolumes(found: Cluster, shouldDelete: boolean, { stdout }: Host): Promise<void> {
+  const kept: KeptVolume[] = [];
+  for (const volume of unusedVolumes(found.containers, (await readCluster(found)).containers)) {
+    const { source } = volume;
+    if (shouldDelete) {
+      const isGone = await found.engine.removeVolume(source);
+      stdout.write(
+        isGone ? `deleted the volume ${source}\n` : `kept the volume ${source}: another container uses it\n`,
+      );
+    } else if (source === certificatesVolume(found.name)) {
+      // A CA issues only a few certificates per host and week.
+      stdout.write(
+        `Its certificates stay in the volume ${source}; \`docker volume rm ${source}\` removes them.\n`,
+      );
+    } else kept.push(volume);
+  }
+  stdout.write(keptVolumesText(kept));
 }
 
 async function removeService(service: string, found: Cluster, host: Host): Promise<void> {

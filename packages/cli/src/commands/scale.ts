@@ -12,7 +12,7 @@ export const scale = defineCommand({
   about: 'add or remove nodes of a service',
   more:
     'New nodes are like the newest one there is. The highest numbers are removed first; they are drained, so no request ' +
-    'is lost. With 0, a container that is not started keeps the image and environment for the next time.',
+    'is lost. With 0, a container that is not started keeps the image, the environment and the volumes of the newest node for the next time. The volumes of removed nodes are kept and listed.',
   options: {
     nodes: required(wholeNumber({ about: 'How many nodes there should be', min: 0, max: 500 })),
     service,

@@ -1,4 +1,5 @@
 import { readCluster } from '../cluster/cluster.ts';
+import { nodesOf } from '../cluster/nodes.ts';
 import { givenSecrets } from '../cluster/secrets.ts';
 import { DEFAULT_SERVICE } from '../cluster/service-variables.ts';
 import { workOn } from '../cluster/work.ts';
@@ -8,7 +9,9 @@ import {
   cluster,
   image,
   nodeVariables,
+  order,
   readyLimit,
+  renewAnonVolumes,
   routes,
   serviceFlag,
   serviceName,
@@ -29,9 +32,11 @@ import { resultText } from '../overview/result-text.ts';
 import { address } from '../ports/address.ts';
 import { DEFAULT_PORTS, HTTPS_PORTS } from '../ports/balancer-ports.ts';
 import { untilAllReady } from '../readiness/wait.ts';
-import { type DesiredNodes, startedBy } from '../reconcile/plan.ts';
+import type { DesiredNodes } from '../reconcile/plan-nodes.ts';
 import { reconcile } from '../reconcile/reconcile.ts';
+import { startedBy } from '../reconcile/steps.ts';
 import { counted, paintFor } from '../terminal/text.ts';
+import { isDatabase, readStorage } from '../volumes/stateful.ts';
 import { nodeImage } from '../wrap/node-image.ts';
 
 const nodes = { min: 0, max: 500 };
@@ -45,14 +50,18 @@ export const up = defineCommand({
     'It does only what is missing or differs, so it can be run again at any time. What no option is given for stays as ' +
     'it is.\n' +
     'Nodes with another image or environment are replaced one after the other: the new one serves before the old one is ' +
-    'drained. A balancer holds its ports, so it does not answer while it is replaced, as by --publish.\n' +
+    'drained. A node that has a writable volume to itself stops first instead, and the balancers hold its requests. A balancer holds its ports, so it does not answer while it is replaced, as by --publish.\n' +
     'For several services, run it once for each, with a --service and a --route. Nodes of other services are left alone.',
   options: {
     service: serviceName({
       about: 'The service that the options for nodes are for',
       otherwise: `${DEFAULT_SERVICE}; all services without such options`,
     }),
-    nodes: wholeNumber({ about: 'How many nodes', otherwise: unchanged(DEFAULT_NODES.count), ...nodes }),
+    nodes: wholeNumber({
+      about: 'How many nodes',
+      otherwise: unchanged(`${DEFAULT_NODES.count}, or 1 for a TCP service with a volume`),
+      ...nodes,
+    }),
     balancers: wholeNumber({ about: 'How many balancers', otherwise: unchanged(1), min: 1, max: 20 }),
     image: image({ about: 'Image of the nodes', otherwise: unchanged(DEFAULT_NODES.image) }),
     'balancer-image': image({
@@ -112,6 +121,8 @@ export const up = defineCommand({
       read: (text) => (/^[A-Za-z]([A-Za-z-]{0,18}[A-Za-z])?$/.test(text) && text !== 'ha' ? text : undefined),
     }),
     'at-a-time': atATime,
+    order,
+    'renew-anon-volumes': renewAnonVolumes,
     'ready-limit': readyLimit,
     watch,
     cluster,
@@ -133,8 +144,8 @@ export const up = defineCommand({
       'a second service, by its host',
     ],
     [
-      'rollcall up --service db --image my-db:1 --route tcp:5432',
-      'one that does not speak HTTP, at port 5432',
+      'rollcall up --service db --image my-db:1 --route tcp:5432 -v db:/data',
+      'a database: one node, at port 5432',
     ],
     [
       'rollcall up --https --route shop.example.com',
@@ -166,8 +177,12 @@ export const up = defineCommand({
         const env = values.set
           ? withSettings(desired.spec, values.set, await engine.imageVariables(image))
           : desired.spec.env;
+        const storage = await readStorage(engine, desired.spec, imageId);
+        const isNew = nodesOf(containers, service).length === 0;
         return {
           ...desired,
+          count: count === undefined && isNew && isDatabase(storage) ? 1 : desired.count,
+          order: values.order,
           spec: { ...desired.spec, env },
           imageId,
           replace: true,

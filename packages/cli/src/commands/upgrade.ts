@@ -2,15 +2,16 @@ import { findCluster, readCluster } from '../cluster/cluster.ts';
 import { type FoundContainer, liveBalancers } from '../cluster/container.ts';
 import { workOn } from '../cluster/work.ts';
 import { defineCommand } from '../command-line/command.ts';
-import { atATime, cluster, readyLimit, watch } from '../command-line/common-options.ts';
+import { atATime, cluster, order, readyLimit, watch } from '../command-line/common-options.ts';
 import { upgradedCluster } from '../desired/upgraded.ts';
 import { stopSeconds } from '../engine/create-options.ts';
 import { readOverview } from '../overview/overview.ts';
 import { resultText } from '../overview/result-text.ts';
 import { withNodesByHand } from '../overview/started-by-hand.ts';
 import { versionNotes } from '../overview/versions.ts';
-import { createdBy, plan, type Step } from '../reconcile/plan.ts';
+import { plan } from '../reconcile/plan.ts';
 import { reconcile } from '../reconcile/reconcile.ts';
+import { createdBy, type Step } from '../reconcile/steps.ts';
 import { asTyped, list, paintFor } from '../terminal/text.ts';
 import { VERSION } from '../version.ts';
 
@@ -26,15 +27,15 @@ export const upgrade = defineCommand({
     'version goes back to the old one. After an interruption, the same command goes on from there.\n' +
     "An image that you built FROM one of Rollcall's has to be built again. Its nodes stay as they are until then, and are " +
     'named at the end.',
-  options: { 'at-a-time': atATime, 'ready-limit': readyLimit, watch, cluster },
+  options: { 'at-a-time': atATime, order, 'ready-limit': readyLimit, watch, cluster },
   examples: [
     ['rollcall upgrade', 'one node after the other'],
     ['rollcall upgrade --at-a-time 3', 'quicker, with up to three more nodes for a while'],
   ],
   changes: true,
-  async run({ cluster: name, 'at-a-time': atATime, ...limits }, host) {
+  async run({ cluster: name, 'at-a-time': atATime, order, ...limits }, host) {
     const found = await findCluster(await host.connect(), name);
-    const desired = await upgradedCluster(found, atATime, host);
+    const desired = await upgradedCluster(found, { atATime, order }, host);
     const silence = silenceText(plan(found.containers, desired), liveBalancers(found.containers));
     if (silence !== undefined) host.stderr.write(`${asTyped(silence)}\n`);
     const steps = await reconcile(desired, await workOn(found, host, limits));

@@ -1,8 +1,7 @@
-import type { Cluster } from '../cluster/cluster.ts';
 import type { Work } from '../cluster/work.ts';
 import type { EngineContainer } from '../engine/engine.ts';
 import { all } from '../reconcile/lifecycle.ts';
-import { composeOriginOf } from './origin.ts';
+import { composedContainers } from './origin.ts';
 import type { Compose } from './program.ts';
 import { isRunning } from './services.ts';
 
@@ -15,7 +14,7 @@ export class Additions {
 
   /** Removes containers that do not run: Compose would count them, and start them again. */
   static async beside(services: readonly string[], compose: Compose, work: Work): Promise<Additions> {
-    const existing = composed(services, work);
+    const existing = composedContainers(services, work);
     const stopped = existing.filter((each) => !isRunning(each));
     await all(stopped, ({ id }) => work.engine.remove(id));
     return new Additions(services, compose, work, existing.filter(isRunning));
@@ -44,7 +43,7 @@ export class Additions {
     const { name, engine, progress } = this.#work;
     const services = [...counts.keys()];
     const scales = services.flatMap((service) => {
-      const before = composed([service], { name, all: this.#before }).length;
+      const before = composedContainers([service], { name, all: this.#before }).length;
       return ['--scale', `${service}=${before + (counts.get(service) ?? 0)}`];
     });
     progress.waiting(
@@ -57,23 +56,18 @@ export class Additions {
 
   async list(): Promise<EngineContainer[]> {
     const before = new Set(this.#before.map(({ id }) => id));
-    return composed(this.#services, await this.#work.read()).filter(({ id }) => !before.has(id));
+    return composedContainers(this.#services, await this.#work.read()).filter(({ id }) => !before.has(id));
+  }
+
+  /** After a rollback or an interruption, these are the containers whose turn never came. */
+  async removeUnstarted(): Promise<void> {
+    const unstarted = (await this.list()).filter(({ state }) => state === 'created');
+    await all(unstarted, ({ id }) => this.#work.engine.remove(id));
   }
 
   /** @param services those to remove them from; all by default */
   async remove(services = this.#services): Promise<void> {
-    const added = composed(services, { name: this.#work.name, all: await this.list() });
+    const added = composedContainers(services, { name: this.#work.name, all: await this.list() });
     await all(added, ({ id }) => this.#work.engine.remove(id));
   }
-}
-
-/** The containers that Compose has made for some services of a project. */
-function composed(
-  services: readonly string[],
-  { name, all: existing }: Pick<Cluster, 'name' | 'all'>,
-): EngineContainer[] {
-  return existing.filter(({ labels }) => {
-    const origin = composeOriginOf(labels);
-    return origin?.project === name && services.includes(origin.service);
-  });
 }

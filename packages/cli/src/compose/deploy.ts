@@ -2,15 +2,20 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from '../cluster/cluster.ts';
 import { type FoundContainer, isLive } from '../cluster/container.ts';
-import { type Work, workOn } from '../cluster/work.ts';
+import { type Work, type WorkOptions, workOn } from '../cluster/work.ts';
 import { CliError } from '../errors.ts';
 import type { Host } from '../host.ts';
 import { readerWithNodesByHand } from '../overview/started-by-hand.ts';
+import { type Order, safeOrder } from '../reconcile/order.ts';
 import { replace } from '../reconcile/replace.ts';
 import { counted } from '../terminal/text.ts';
+import { keptVolumesText, unusedVolumes } from '../volumes/kept.ts';
 import { Additions } from './additions.ts';
-import { parseProject } from './definition.ts';
-import { composeOriginOf } from './origin.ts';
+import { batchesOf, inherited, type Rollout, withInheritedVolumes } from './batches.ts';
+import { dependenciesOf, needsComposeToStart, type ProjectDefinition, parseProject } from './definition.ts';
+import { satisfy } from './dependencies.ts';
+import { driftWarnings } from './drift.ts';
+import { composedContainers, composeOriginOf } from './origin.ts';
 import { planService, type ServicePlan } from './plan.ts';
 import { Compose } from './program.ts';
 import { chooseServices, runningNodes, withSharedBalancers } from './services.ts';
@@ -26,11 +31,14 @@ export interface ComposeDeploy {
   readonly files: readonly string[];
   /** Undefined for the project that the compose file names. */
   readonly project: string | undefined;
-  readonly limits: Parameters<typeof workOn>[2];
+  /** Undefined for the one in the Compose file, or else the one that is safe for a service's volumes. */
+  readonly order: Order | undefined;
+  readonly limits: WorkOptions;
 }
 
 /**
- * Starts as many new containers beside the old ones, and removes these when the new ones have served without a fault.
+ * Runs the jobs that the services depend on, creates as many new containers as there are old ones, and removes the old
+ * ones when the new ones have served without a fault.
  *
  * @returns the result, a line for each service
  * @throws CliError `COMPOSE_ABSENT`, `COMPOSE_FAILED`, `COMPOSE_UNFIT`, `IMAGE_UNFIT`; the fault of the new containers,
@@ -47,10 +55,30 @@ export async function deployComposed(options: ComposeDeploy, host: Host): Promis
   const services = chooseServices(options.services, definition, found);
   const work: Work = { ...(await workOn(found, host, options.limits)), read, keyFile: undefined };
   const additions = await Additions.beside(services, compose, work);
-  const plans = await start(services, additions, work);
-  const changed = plans.filter(({ old }) => old.length > 0);
-  if (changed.length > 0) await replaceOld(changed, additions, work);
-  return plans.map(resultText).join('');
+  const { plans, rollouts } = await prepare(
+    services,
+    { definition, compose, additions, order: options.order },
+    work,
+  );
+  try {
+    if (rollouts.length > 0) await replace(batchesOf(rollouts), work);
+  } finally {
+    await additions.removeUnstarted();
+  }
+  work.progress.print(keptVolumesText(unusedVolumes(found.containers, (await read()).all)));
+  const others = Object.keys(definition.services).filter((service) => !services.includes(service));
+  for (const warning of await driftWarnings(others, compose, work))
+    work.progress.print(`Warning: ${warning}\n`);
+  return plans
+    .map((plan) => resultText(rollouts.find(({ service }) => service === plan.service) ?? plan))
+    .join('');
+}
+
+interface Project {
+  readonly definition: ProjectDefinition;
+  readonly compose: Compose;
+  readonly additions: Additions;
+  readonly order: Order | undefined;
 }
 
 /** Nodes that have just started have yet to say whether they are balancers. */
@@ -65,23 +93,72 @@ async function untilReported(read: Work['read'], signal: AbortSignal): Promise<C
   }
 }
 
-/** Starts the new containers of the services that have changed; none when that fails. */
-async function start(
+/** Does everything before old containers are touched. When that fails, no new container is left. */
+async function prepare(
   services: readonly string[],
-  additions: Additions,
+  project: Project,
   work: Work,
-): Promise<readonly ServicePlan[]> {
+): Promise<{ plans: ServicePlan[]; rollouts: Rollout[] }> {
+  const { definition, compose, additions } = project;
   try {
     const plans = await planServices(services, additions, work);
-    const missing = plans.filter((plan) => plan.missing > 0);
-    if (missing.length > 0) {
-      await additions.make(new Map(missing.map((plan) => [plan.service, plan.missing])), '--detach');
+    const samples = await additions.list();
+    const changed = plans
+      .filter(({ old }) => old.length > 0)
+      .map((plan) => {
+        const [sample] = composedContainers([plan.service], { name: work.name, all: samples });
+        const start = startOf(plan, sample, project, work);
+        // After an interruption, a container that fits has replaced one that is gone, not one that still runs.
+        return { ...plan, ...start, missing: start.order === 'stop-first' ? plan.old.length : plan.missing };
+      });
+    await satisfy(dependenciesOf(services, definition), compose, work);
+    for (const isByCompose of [false, true]) {
+      const group = changed.filter((plan) => plan.missing > 0 && plan.isByCompose === isByCompose);
+      const counts = new Map(group.map(({ service, missing }) => [service, missing]));
+      if (counts.size > 0) await additions.make(counts, isByCompose ? '--detach' : '--no-start');
     }
-    return plans;
+    const added = new Set((await additions.list()).map(({ id }) => id));
+    const created = (await work.read()).containers.filter(({ id }) => added.has(id));
+    for (const { name } of created.filter(isLive)) work.progress.done(name, 'started by Compose');
+    const rollouts = changed.map(async (plan): Promise<Rollout> => {
+      const rollout = { ...plan, created: created.filter((each) => each.compose?.service === plan.service) };
+      return plan.isByCompose ? rollout : await withInheritedVolumes(rollout, work);
+    });
+    return { plans, rollouts: await Promise.all(rollouts) };
   } catch (error) {
     if (error instanceof CliError) await additions.remove();
     throw error;
   }
+}
+
+/**
+ * The order for a service, and whether Compose can start its new containers. It can only start all containers of a
+ * service at once, and only with fresh anonymous volumes.
+ *
+ * @param sample a container of its present definition
+ * @throws CliError `COMPOSE_UNFIT`
+ */
+function startOf(
+  { service, old, fitting }: ServicePlan,
+  sample: Pick<FoundContainer, 'mounts'> | undefined,
+  { definition, order: given }: Project,
+  work: Work,
+): { order: Order; isByCompose: boolean } {
+  const { deploy, pre_stop: preStop } = definition.services[service] ?? {};
+  const order = given ?? deploy?.update_config?.order ?? safeOrder(old, [...old, ...fitting]);
+  const inherits =
+    !work.renewsVolumes && sample !== undefined && old.some((each) => inherited(sample, each).length > 0);
+  const isByCompose = order === 'start-first' && !inherits;
+  const feature = isByCompose ? undefined : needsComposeToStart(service, definition);
+  if (feature !== undefined) {
+    const problem = `the service "${service}" has ${feature}, which a deploy cannot apply while it hands over a volume or stops first`;
+    throw new CliError('COMPOSE_UNFIT', problem, {
+      advice: `\`docker compose up -d ${service}\` replaces it, with downtime.`,
+    });
+  }
+  if (preStop?.length)
+    work.progress.print(`Warning: a deploy does not run the \`pre_stop\` hooks of ${service}.\n`);
+  return { order, isByCompose };
 }
 
 /**
@@ -107,21 +184,6 @@ async function planServices(
   const all = await Promise.all(plans);
   await additions.remove(all.filter(({ missing }) => missing === 0).map(({ service }) => service));
   return all;
-}
-
-/** All at once: either every service has its new nodes, or all are as before. */
-async function replaceOld(plans: readonly ServicePlan[], additions: Additions, work: Work): Promise<void> {
-  const added = new Set((await additions.list()).map(({ id }) => id));
-  const created = (await work.read()).containers.filter(({ id }) => added.has(id));
-  for (const { name } of created) work.progress.done(name, 'started by Compose');
-  const fitting = plans.flatMap((plan) => plan.fitting);
-  const batch = {
-    create: [],
-    start: [...fitting, ...created],
-    old: plans.flatMap((plan) => plan.old),
-    why: 'its definition or image has changed',
-  };
-  await replace([fitting.length > 0 ? batch : { ...batch, isNew: true }], work);
 }
 
 function resultText({ service, fitting, old, missing }: ServicePlan): string {

@@ -1,5 +1,6 @@
 /** What Docker Compose writes on the containers that it makes. */
 import * as v from 'valibot';
+import type { EngineContainer } from '../engine/engine.ts';
 
 const labels = v.object({
   'com.docker.compose.project': v.string(),
@@ -29,4 +30,15 @@ export function composeOriginOf(all: Readonly<Record<string, string>>): ComposeO
     folder: parsed.output['com.docker.compose.project.working_dir'],
     definition: parsed.output['com.docker.compose.config-hash'],
   };
+}
+
+/** The containers that Compose has made for some services of a project, among all on the engine. */
+export function composedContainers(
+  services: readonly string[],
+  { name, all }: { readonly name: string; readonly all: readonly EngineContainer[] },
+): EngineContainer[] {
+  return all.filter(({ labels }) => {
+    const origin = composeOriginOf(labels);
+    return origin?.project === name && services.includes(origin.service);
+  });
 }

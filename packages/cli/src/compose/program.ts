@@ -55,13 +55,24 @@ export class Compose {
    * @throws CliError `COMPOSE_FAILED` with the end of its messages
    */
   async run(words: readonly string[], project?: string, engine?: DockerVariables): Promise<string> {
+    return (await this.#execute(words, project, engine)).stdout;
+  }
+
+  /** What it would do to the containers of some services. Its versions differ in the stream that they report on. */
+  async dryRun(services: readonly string[], project: string, engine: DockerVariables): Promise<string> {
+    const words = ['up', '--dry-run', '--no-start', '--no-deps', ...services];
+    const { stdout, stderr } = await this.#execute(words, project, engine);
+    return stdout + stderr;
+  }
+
+  async #execute(words: readonly string[], project?: string, engine?: DockerVariables) {
     const [file, ...plugin] = this.#program;
     const named = project === undefined ? [] : ['--project-name', project];
     const files = this.#files.flatMap((path) => ['--file', path]);
     const args = [...plugin, ...named, ...files, ...words];
     const options = { signal: this.#signal, env: { ...process.env, ...engine }, maxBuffer: MAX_OUTPUT };
     try {
-      return (await promisify(execFile)(file, args, options)).stdout;
+      return await promisify(execFile)(file, args, options);
     } catch (error) {
       this.#signal.throwIfAborted();
       const { stderr = '', message } = error as Error & { stderr?: string };

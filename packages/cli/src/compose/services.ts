@@ -34,8 +34,12 @@ export function chooseServices(
   { services: definitions }: ProjectDefinition,
   { name, containers }: Pick<Cluster, 'name' | 'containers'>,
 ): readonly string[] {
+  const isJob = (service: string) =>
+    Object.values(definitions).some(
+      ({ depends_on }) => depends_on?.[service]?.condition === 'service_completed_successfully',
+    );
   const hasApp = (service: string) =>
-    runningNodes(service, containers).some(({ role }) => role === 'backend');
+    !isJob(service) && runningNodes(service, containers).some(({ role }) => role === 'backend');
   const chosen = wanted.length > 0 ? [...new Set(wanted)] : Object.keys(definitions).filter(hasApp);
   const up = `docker compose -p ${name} up -d`;
   if (chosen.length === 0) {

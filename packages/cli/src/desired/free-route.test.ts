@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { FoundContainer } from '../cluster/container.ts';
 import type { Engine } from '../engine/engine.ts';
-import type { DesiredNodes } from '../reconcile/plan.ts';
+import type { DesiredNodes } from '../reconcile/plan-nodes.ts';
 import { foundBalancer, foundContainer } from '../test-containers.ts';
 import { requireFreeRoute } from './free-route.ts';
 

@@ -5,7 +5,7 @@ import { readBalancers, viewsOf } from '../cluster/node-status.ts';
 import { nodesOf } from '../cluster/nodes.ts';
 import { NO_PORT_WORD, routesVariable } from '../cluster/service-variables.ts';
 import { CliError } from '../errors.ts';
-import type { DesiredNodes } from '../reconcile/plan.ts';
+import type { DesiredNodes } from '../reconcile/plan-nodes.ts';
 
 /**
  * Refuses a new service without a route when another service has the default route: its nodes would get no requests.

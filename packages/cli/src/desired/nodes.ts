@@ -3,7 +3,7 @@ import { currentPrefix, newestNode, nodesOf, servicesOf, slotsOf } from '../clus
 import { DEFAULT_SERVICE, NO_PORT_WORD } from '../cluster/service-variables.ts';
 import { type RunOptions, runOptionsIn } from '../command-line/run-options.ts';
 import { CliError } from '../errors.ts';
-import type { DesiredNodes } from '../reconcile/plan.ts';
+import type { DesiredNodes } from '../reconcile/plan-nodes.ts';
 import { changedEnvironment } from './environment.ts';
 import { changedRunSettings } from './run-settings.ts';
 

@@ -4,7 +4,8 @@ import { servicesOf } from '../cluster/nodes.ts';
 import type { Engine } from '../engine/engine.ts';
 import { type ImageHost, obtainImage } from '../images/obtain.ts';
 import { ownName, TITLE } from '../images/own-images.ts';
-import type { DesiredCluster, DesiredNodes } from '../reconcile/plan.ts';
+import type { DesiredCluster } from '../reconcile/plan.ts';
+import type { DesiredNodes } from '../reconcile/plan-nodes.ts';
 import { MADE_FROM, nodeImage, RUNTIME_IMAGE } from '../wrap/node-image.ts';
 import { requireNodeImage } from './image.ts';
 import { desiredNodes } from './nodes.ts';
@@ -16,13 +17,13 @@ import { desiredNodes } from './nodes.ts';
  */
 export async function upgradedCluster(
   { engine, containers }: Pick<Cluster, 'engine' | 'containers'>,
-  atATime: number,
+  rollout: Pick<DesiredNodes, 'atATime' | 'order'>,
   host: ImageHost,
 ): Promise<DesiredCluster> {
   for (const image of await ownImagesOf(containers, engine)) await obtainImage(engine, image, host);
   const services = servicesOf(containers).map(async (service): Promise<DesiredNodes> => {
     const desired = desiredNodes(service, {}, containers);
-    return { ...desired, imageId: await nodeImage(engine, desired.spec, host), replace: true, atATime };
+    return { ...desired, imageId: await nodeImage(engine, desired.spec, host), replace: true, ...rollout };
   });
   const balancers = containers.filter(({ role }) => role === 'balancer');
   // One whose label cannot be read would be removed as one too many.

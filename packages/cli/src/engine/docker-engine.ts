@@ -1,12 +1,21 @@
 import type { Readable } from 'node:stream';
-import { archiveOf, type Docker, type DockerVariables, entriesOf, execIn, linesOf } from '@rollcall/docker';
-import type Dockerode from 'dockerode';
-import type { ContainerState, DesiredContainer } from '../cluster/container.ts';
+import {
+  archiveOf,
+  type Docker,
+  type DockerVariables,
+  entriesOf,
+  execIn,
+  linesOf,
+  statusOf,
+} from '@rollcall/docker';
+import type { DesiredContainer } from '../cluster/container.ts';
+import type { Mount } from '../cluster/mounts.ts';
 import { variablesOf } from '../wrap/image.ts';
 import { createOptions } from './create-options.ts';
 import { DockerImageStore } from './docker-image-store.ts';
 import type {
   ContainerCreation,
+  ContainerHealth,
   ContainerLife,
   Engine,
   EngineContainer,
@@ -18,6 +27,8 @@ import type {
   StdoutOptions,
 } from './engine.ts';
 import { doesNotRun, engineError } from './engine-error.ts';
+import { asContainer, asHealth, asLife, disposableVolumes } from './inspection.ts';
+import { withVolumes } from './remount.ts';
 import { stdoutLines } from './stdout-lines.ts';
 
 /** A Docker engine, or one that speaks its API. */
@@ -153,23 +164,45 @@ export class DockerEngine extends DockerImageStore implements Engine {
   }
 
   async remove(id: string): Promise<void> {
+    const container = this.docker.getContainer(id);
+    const found = await this.ask('inspect a container', container.inspect(), [404]);
+    if (!found) return;
     // 409: it is already being removed.
-    const removed = this.docker.getContainer(id).remove({ force: true, v: true });
-    await this.ask('remove a container', removed, [404, 409]);
+    await this.ask('remove a container', container.remove({ force: true }), [404, 409]);
+    for (const volume of disposableVolumes(found)) await this.removeVolume(volume);
+  }
+
+  async remount(id: string, volumes: readonly Mount[]): Promise<string> {
+    const found = await this.ask('inspect a container', this.docker.getContainer(id).inspect());
+    const { options, otherNetworks } = withVolumes(found, volumes);
+    await this.remove(id);
+    const copy = await this.ask(`make the container ${options.name}`, this.docker.createContainer(options));
+    for (const [network, EndpointConfig] of otherNetworks) {
+      const connected = this.docker.getNetwork(network).connect({ Container: copy.id, EndpointConfig });
+      await this.ask(`connect a container to the network ${network}`, connected);
+    }
+    return copy.id;
+  }
+
+  async removeVolume(name: string): Promise<boolean> {
+    try {
+      await this.docker.getVolume(name).remove();
+      return true;
+    } catch (error) {
+      const status = statusOf(error);
+      // 409: it is in use.
+      if (status === 404 || status === 409) return status === 404;
+      throw engineError(this.host, `remove the volume ${name}`, error);
+    }
   }
 
   async life(id: string): Promise<ContainerLife> {
-    const inspected = this.docker.getContainer(id).inspect();
-    const { Created, State, RestartCount } = await this.ask('inspect a container', inspected);
-    return {
-      state: State.Status as ContainerState,
-      createdAt: new Date(Created),
-      exitCode: State.ExitCode,
-      outOfMemory: State.OOMKilled,
-      restarts: RestartCount,
-      startedAt: asDate(State.StartedAt),
-      endedAt: asDate(State.FinishedAt),
-    };
+    return asLife(await this.ask('inspect a container', this.docker.getContainer(id).inspect()));
+  }
+
+  async health(id: string): Promise<ContainerHealth | undefined> {
+    const found = await this.ask('inspect a container', this.docker.getContainer(id).inspect(), [404]);
+    return found && asHealth(found);
   }
 
   async exec(id: string, command: readonly string[]): Promise<ExecResult | undefined> {
@@ -181,10 +214,16 @@ export class DockerEngine extends DockerImageStore implements Engine {
     }
   }
 
-  async *logs(id: string, { follow, tail, timestamps = false, signal }: LogOptions): AsyncGenerator<string> {
+  async *logs(id: string, wanted: LogOptions): AsyncGenerator<string> {
+    const { follow, tail, timestamps = false, signal } = wanted;
     const container = this.docker.getContainer(id);
     const lines = tail === 'all' ? {} : { tail };
-    const options = { stdout: true, stderr: true, timestamps, ...lines };
+    const options = {
+      stdout: wanted.stream !== 'stderr',
+      stderr: wanted.stream !== 'stdout',
+      timestamps,
+      ...lines,
+    };
     const what = "read a container's log";
     if (!follow) {
       const all = await this.ask(what, container.logs({ ...options, follow: false }));
@@ -221,27 +260,4 @@ export class DockerEngine extends DockerImageStore implements Engine {
       stream.destroy();
     }
   }
-}
-
-function asContainer(summary: Dockerode.ContainerInfo): EngineContainer {
-  const ports = summary.Ports ?? [];
-  return {
-    id: summary.Id,
-    name: (summary.Names[0] ?? summary.Id).replace(/^\//, ''),
-    imageId: summary.ImageID,
-    image: summary.Image,
-    labels: summary.Labels ?? {},
-    state: summary.State as ContainerState,
-    createdAt: new Date(summary.Created * 1000),
-    networks: Object.keys(summary.NetworkSettings?.Networks ?? {}),
-    published: ports.flatMap(({ IP, PublicPort, Type }) =>
-      PublicPort !== undefined && Type === 'tcp' ? [{ bind: IP ?? '0.0.0.0', port: PublicPort }] : [],
-    ),
-  };
-}
-
-/** The engine writes the year 1 for what has not happened yet. */
-function asDate(text: string): Date | undefined {
-  const date = new Date(text);
-  return date.getTime() > 0 ? date : undefined;
 }

@@ -1,6 +1,7 @@
 import { archiveOf, type Docker, progressError, pullImage, statusOf } from '@rollcall/docker';
 import type Dockerode from 'dockerode';
 import type { DesiredContainer, Environment } from '../cluster/container.ts';
+import { mountPath } from '../cluster/mounts.ts';
 import { CliError } from '../errors.ts';
 import { buildFrom, hasScandir } from '../wrap/docker-images.ts';
 import { type FinishedImage, variablesOf } from '../wrap/image.ts';
@@ -27,6 +28,10 @@ export class DockerImageStore implements ImageStore {
 
   async imageVariables(name: string): Promise<Environment> {
     return variablesOf((await this.#image(name))?.Config ?? {});
+  }
+
+  async imageVolumes(name: string): Promise<string[]> {
+    return Object.keys((await this.#image(name))?.Config.Volumes ?? {}).map(mountPath);
   }
 
   async hasRuntime(image: string): Promise<boolean> {

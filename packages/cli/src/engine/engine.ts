@@ -1,5 +1,6 @@
 import type { DockerVariables } from '@rollcall/docker';
 import type { ContainerState, DesiredContainer, Environment } from '../cluster/container.ts';
+import type { Mount } from '../cluster/mounts.ts';
 import type { ImageStore } from './image-store.ts';
 
 /** Any container on the engine. */
@@ -16,6 +17,8 @@ export interface EngineContainer {
   readonly networks: readonly string[];
   /** TCP ports of the engine's machine that lead to it. */
   readonly published: readonly { readonly bind: string; readonly port: number }[];
+  /** Without Rollcall's own volumes. */
+  readonly mounts: readonly Mount[];
 }
 
 export interface EngineNetwork {
@@ -34,6 +37,14 @@ export interface ContainerLife {
   readonly startedAt: Date | undefined;
   /** Undefined while it has never ended. */
   readonly endedAt: Date | undefined;
+}
+
+/** A container's health check, and what the engine has concluded from it. */
+export interface ContainerHealth {
+  readonly status: 'starting' | 'healthy' | 'unhealthy';
+  readonly command: readonly string[];
+  readonly timeoutMs: number;
+  readonly lastOutput: string;
 }
 
 export interface ContainerCreation {
@@ -62,6 +73,8 @@ export interface LogOptions {
   readonly follow: boolean;
   /** Only this many of the last lines. */
   readonly tail: number | 'all';
+  /** Only this stream. The engine applies `tail` first, to both. */
+  readonly stream?: 'stdout' | 'stderr';
   /** Begin each line with the engine's time. */
   readonly timestamps?: boolean;
   readonly signal?: AbortSignal;
@@ -131,9 +144,15 @@ export interface Engine extends ImageStore {
   start(id: string): Promise<void>;
   /** Stops it, and waits for as long as it may take to drain. */
   stop(id: string): Promise<void>;
-  /** Removes it, running or not, with its anonymous volumes. Does nothing when it is gone. */
+  /** Removes it, running or not, and keeps every volume that may hold data. Does nothing when it is gone. */
   remove(id: string): Promise<void>;
+  /** Replaces a container that was never started with a copy that mounts these volumes. @returns the copy's ID */
+  remount(id: string, volumes: readonly Mount[]): Promise<string>;
+  /** Deletes a volume unless a container uses it. @returns whether it is gone */
+  removeVolume(name: string): Promise<boolean>;
   life(id: string): Promise<ContainerLife>;
+  /** Undefined for a container that has no health check, or is gone. */
+  health(id: string): Promise<ContainerHealth | undefined>;
   /** Runs a command to its end, without a shell; undefined when the container does not run. */
   exec(id: string, command: readonly string[]): Promise<ExecResult | undefined>;
   /** The lines of both output streams as they come. */

@@ -15,6 +15,8 @@ export interface ImageStore {
   imageId(name: string): Promise<string | undefined>;
   /** The variables that an image sets; none where the engine does not have it. */
   imageVariables(name: string): Promise<Environment>;
+  /** The paths of an image's VOLUME instructions; none where the engine does not have it. */
+  imageVolumes(name: string): Promise<string[]>;
   /** Whether containers of an image are nodes: it is one of Rollcall's, or built from one. */
   hasRuntime(image: string): Promise<boolean>;
   /** What an image sets for its containers; undefined where the engine does not have it. */

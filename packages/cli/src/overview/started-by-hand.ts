@@ -68,7 +68,7 @@ class NodesByHand {
 
   /** Undefined for a container that is no node, or was removed meanwhile. */
   async #asNode(container: EngineContainer): Promise<FoundContainer | undefined> {
-    const { id, name, image, imageId, labels, state, createdAt, networks } = container;
+    const { id, name, image, imageId, labels, state, createdAt, networks, mounts } = container;
     const reported = this.#reported.get(id);
     if (reported) return { ...reported, name, state, networks };
     if (!(await this.#isNode(imageId))) return undefined;
@@ -77,7 +77,18 @@ class NodesByHand {
     const { hostname, env } = creation;
     const compose = composeOriginOf(labels);
     const silent: FoundContainer = {
-      ...{ id, name, imageId, state, createdAt, networks, slot: id, role: 'backend', service: undefined },
+      ...{
+        id,
+        name,
+        imageId,
+        state,
+        createdAt,
+        networks,
+        mounts,
+        slot: id,
+        role: 'backend',
+        service: undefined,
+      },
       node: env[settings.node.name]?.trim() || hostname || name,
       spec: image === undefined ? undefined : { image, env },
       isByHand: true,

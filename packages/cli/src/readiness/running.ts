@@ -3,11 +3,11 @@ import { type FoundContainer, titleOf } from '../cluster/container.ts';
 import type { ContainerLife, Engine } from '../engine/engine.ts';
 import { CliError } from '../errors.ts';
 import { timesText } from './exits.ts';
+import { logExcerpt } from './log-excerpt.ts';
 
 /** How long to wait for the next end of a restarted container: only then does the engine know the exit code again. */
 const NEXT_END_MS = 3_000;
 const POLL_MS = 50;
-const LOG_LINES = 8;
 
 /** Checks that containers keep running. */
 export class RunningWatch {
@@ -50,7 +50,7 @@ export class RunningWatch {
     const how = state === 'running' ? 'and was restarted' : `with exit code ${exitCode}`;
     const times = timesText(restarts - before);
     throw new CliError('NODE_DOWN', `${node} ended ${how}${times}${times && ','} instead of serving`, {
-      advice: await lastLogLines(container, this.#engine),
+      advice: await logExcerpt(container, this.#engine),
     });
   }
 
@@ -64,12 +64,4 @@ export class RunningWatch {
     }
     return life;
   }
-}
-
-/** The end of a container's log, as advice. */
-export async function lastLogLines(container: FoundContainer, engine: Engine): Promise<string[]> {
-  const lines: string[] = [];
-  for await (const line of engine.logs(container.id, { follow: false, tail: LOG_LINES }))
-    lines.push(`  ${line}`);
-  return lines.length > 0 ? [`The end of its log (\`rollcall logs ${titleOf(container)}\`):`, ...lines] : [];
 }

@@ -1,4 +1,5 @@
 import type { CliErrorCode } from '../errors.ts';
+import { notReadyAdvice } from './advice.ts';
 import type { NotReady } from './not-ready.ts';
 
 /** A balancer's status is up to 2 s old, and a service that has the routes may just be leaving. */
@@ -86,7 +87,11 @@ export class WaitLimits {
     const limitMs = this.#readyLimitMs + (lost.length > 0 ? this.#forMs : 0);
     if (notReady.length === 0 || this.#total.ms(true) < limitMs) return undefined;
     const message = `not ready after ${limitMs / 1000} s: ${namesOf(notReady)}`;
-    return { code: 'NOT_READY', message, nodes: notReady, advice: [] };
+    const advice = notReadyAdvice(
+      notReady.map(({ why }) => why),
+      this.#readyLimitMs,
+    );
+    return { code: 'NOT_READY', message, nodes: notReady, advice };
   }
 }
 

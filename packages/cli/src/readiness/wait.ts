@@ -10,9 +10,12 @@ import {
 import type { Work } from '../cluster/work.ts';
 import type { Engine } from '../engine/engine.ts';
 import { CliError } from '../errors.ts';
+import type { ResponseWatch } from '../responses/watch.ts';
 import { ExitWatch, faultOf } from './exits.ts';
+import type { HealthWatch } from './health-watch.ts';
+import { logExcerpt } from './log-excerpt.ts';
 import { type NotReady, notReady } from './not-ready.ts';
-import { lastLogLines, RunningWatch } from './running.ts';
+import { RunningWatch } from './running.ts';
 import { Streak, WaitLimits } from './wait-limits.ts';
 
 /** A check runs `cat` in every container that is waited for. */
@@ -25,6 +28,9 @@ export interface Proof extends Watches {
   readonly forMs: number;
   /** Earlier new nodes, which have to stay ready as well. */
   readonly others: readonly string[];
+  readonly health: HealthWatch;
+  /** Undefined when responses are not judged. */
+  readonly responses: ResponseWatch | undefined;
 }
 
 /** Detect containers and services that end after the first check. */
@@ -42,7 +48,7 @@ export function watchesOn(engine: Engine): Watches {
  *
  * @throws CliError `NODE_DOWN` when one of them stops, or a process in it keeps ending; `NOT_READY` after the time
  *   limit, or when no request can reach it; `ROUTE_REFUSED` when a balancer gives none of its routes to the service of
- *   one
+ *   one; `BAD_RESPONSES` when new nodes fail requests that the old ones serve
  */
 export async function untilReady(nodes: readonly string[], work: Work, proof?: Proof): Promise<void> {
   const { engine, progress, readyLimitMs, signal } = work;
@@ -56,13 +62,15 @@ export async function untilReady(nodes: readonly string[], work: Work, proof?: P
     const { containers } = await work.read();
     const awaited = await running.require(all, containers);
     const titles = new Map(awaited.map((each) => [each.node, titleOf(each)]));
-    const { missing, own } = await check(awaited, containers, engine);
+    const { missing: outOfRotation, own } = await check(awaited, containers, engine);
+    const inRotation = awaited.filter(({ node }) => !outOfRotation.some((each) => each.node === node));
+    const missing = [...outOfRotation, ...((await proof?.health.check(inRotation)) ?? [])];
     const ended = await Promise.all(awaited.map((each) => exits.check(each, own.get(each.node))));
     for (const [index, container] of awaited.entries()) {
       const { node, role } = container;
       const fault = faultOf(own.get(node), ended[index] ?? [], proof !== undefined && served.has(node));
       if (fault) {
-        const advice = [...fault.advice, ...(await lastLogLines(container, engine))];
+        const advice = [...fault.advice, ...(await logExcerpt(container, engine))];
         throw new CliError(fault.code, `${titleOf(container)} ${fault.what}`, { advice });
       }
       if (served.has(node) || missing.some((each) => each.node === node)) continue;
@@ -72,15 +80,17 @@ export async function untilReady(nodes: readonly string[], work: Work, proof?: P
       const how = role === 'balancer' ? 'follows the cluster' : isWorker ? 'works' : 'in rotation';
       progress.done(titleOf(container), how);
     }
-    if (ready.ms(missing.length === 0) >= forMs && missing.length === 0) return progress.end();
+    await proof?.responses?.check(inRotation);
+    const hasServed = ready.ms(missing.length === 0) >= forMs && missing.length === 0;
+    if (hasServed && !proof?.responses?.isUndecided) return progress.end();
     const lost = proof ? missing.filter(({ node }) => served.has(node)) : [];
     const exceeded = limits.exceeded(missing, lost);
     if (exceeded) {
       const { code, message, nodes: late, advice } = exceeded;
       const first = awaited.find(({ node }) => node === late[0]?.node);
-      const log = first && code === 'NOT_READY' ? await lastLogLines(first, engine) : [];
+      const log = first && code === 'NOT_READY' ? await logExcerpt(first, engine) : [];
       const reasons = late.map(({ node, why }) => `${titles.get(node)}: ${why}`);
-      throw new CliError(code, message, { advice: [...reasons, ...advice, ...log] });
+      throw new CliError(code, message, { advice: [...reasons, ...log, ...advice] });
     }
     progress.waiting(
       missing.map(({ node, why }) => `${titles.get(node)} (${shortened(why)})`).join(', ') ||

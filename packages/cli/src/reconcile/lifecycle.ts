@@ -13,13 +13,16 @@ import { secretPath } from '../cluster/secrets.ts';
 import type { Work } from '../cluster/work.ts';
 import { stopSeconds } from '../engine/create-options.ts';
 import { userIn } from '../engine/user.ts';
+import { inheritedVolumes } from '../volumes/inherited.ts';
 
 const POLL_MS = 100;
 
 /** Creates a container, and does not start it. @returns its ID */
 export async function create(container: DesiredContainer, work: Work): Promise<string> {
   const { engine, name, containers } = work;
-  const id = await engine.create(name, container);
+  const imageVolumes = await engine.imageVolumes(container.imageId);
+  const volumes = work.renewsVolumes ? {} : inheritedVolumes(container, imageVolumes, containers);
+  const id = await engine.create(name, { ...container, inheritedVolumes: volumes });
   try {
     await prepare(id, container.spec, furtherNetworks(container, name, containers), work);
   } catch (error) {
@@ -69,12 +72,17 @@ export async function start(container: FoundContainer, work: Work): Promise<void
   const missing = spec?.networks?.filter((network) => !container.networks.includes(network)) ?? [];
   await prepare(id, spec, missing, work);
   await work.engine.start(id);
-  work.progress.done(titleOf(container), 'started');
+  work.progress.done(
+    titleOf(container),
+    container.state === 'created' && spec ? `started from ${spec.image}` : 'started',
+  );
 }
 
 /** Stops a container, which drains it. @returns how that went, as it reads before "removed"; empty if it did not run */
 export async function stop(container: FoundContainer, { engine, progress }: Work): Promise<string> {
   const { id, role } = container;
+  // The engine would start one that is restarting again, alongside its successor.
+  if (container.state === 'restarting') await engine.stop(id);
   if (!isLive(container)) return '';
   progress.waiting(`${titleOf(container)} to finish its requests and stop`);
   await engine.stop(id);
@@ -114,6 +122,15 @@ export async function remove(container: FoundContainer, why: string, work: Work)
   const stopped = await stop(container, work);
   await work.engine.remove(container.id);
   work.progress.done(titleOf(container), `${stopped && `${stopped} and `}removed (${why})`);
+}
+
+/** Containers as they are now, without those that are gone. */
+export async function refreshed(
+  containers: readonly { readonly id: string }[],
+  work: Work,
+): Promise<FoundContainer[]> {
+  const ids = new Set(containers.map(({ id }) => id));
+  return (await work.read()).containers.filter(({ id }) => ids.has(id));
 }
 
 /** Runs an action on all items at once, and waits for each even when one fails. */

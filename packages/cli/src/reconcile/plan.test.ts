@@ -10,7 +10,9 @@ import type {
 import { balancerName } from '../cluster/names.ts';
 import { desiredNodes } from '../desired/nodes.ts';
 import { foundBalancer, foundContainer } from '../test-containers.ts';
-import { type Batch, createdBy, type DesiredCluster, type DesiredNodes, plan, type Step } from './plan.ts';
+import { type DesiredCluster, plan } from './plan.ts';
+import type { DesiredNodes } from './plan-nodes.ts';
+import { type Batch, createdBy, type Step } from './steps.ts';
 
 const web: Spec = { image: 'web', env: {} };
 const newWeb: Spec = { image: 'web', env: { A: '1' } };

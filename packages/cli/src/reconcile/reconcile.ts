@@ -1,16 +1,21 @@
-import { containerName } from '../cluster/container.ts';
+import { containerName, type DesiredContainer } from '../cluster/container.ts';
 import { CLUSTER_LABEL } from '../cluster/labels.ts';
+import { volumesOf } from '../cluster/mounts.ts';
+import { nodesOf } from '../cluster/nodes.ts';
 import { textsFor } from '../cluster/secrets.ts';
 import type { Work } from '../cluster/work.ts';
 import { clusterFlag } from '../command-line/common-options.ts';
 import type { EngineNetwork } from '../engine/engine.ts';
 import { CliError, type CliErrorCode } from '../errors.ts';
 import { untilReady } from '../readiness/wait.ts';
-import { all, create, createAndStart, remove, start } from './lifecycle.ts';
-import { createdBy, type DesiredCluster, plan, type Step, specsIn } from './plan.ts';
+import { keptVolumesText, unusedVolumes } from '../volumes/kept.ts';
+import { readStorage, storageWarning } from '../volumes/stateful.ts';
+import { all, create, createAndStart, refreshed, remove, start } from './lifecycle.ts';
+import { type DesiredCluster, plan } from './plan.ts';
 import { replace } from './replace.ts';
 import { replaceInPlace } from './replace-in-place.ts';
 import { requireRunnable } from './require-runnable.ts';
+import { createdBy, type Step, specsIn } from './steps.ts';
 
 /**
  * Changes a cluster to the desired one.
@@ -26,9 +31,25 @@ export async function reconcile(desired: DesiredCluster, work: Work): Promise<St
   const specs = steps.flatMap(specsIn);
   await requireRunnable(specs, engine);
   const secrets = await textsFor(specs, work.secrets, containers, engine);
+  await warnOfStorage(desired, steps, work);
   if (!network) await engine.createNetwork(name, { [CLUSTER_LABEL]: name });
   await apply(steps, { ...work, secrets });
+  work.progress.print(keptVolumesText(unusedVolumes(containers, (await work.read()).containers)));
   return steps;
+}
+
+/** Warns before a service gets nodes that would put its data at risk. */
+async function warnOfStorage(
+  { services }: DesiredCluster,
+  steps: readonly Step[],
+  work: Work,
+): Promise<void> {
+  const changed = new Set(steps.flatMap(specsIn).map(({ service }) => service));
+  for (const { service, count, spec, imageId } of services.filter((each) => changed.has(each.service))) {
+    const storage = await readStorage(work.engine, spec, imageId);
+    const warning = storageWarning(service, count, storage, nodesOf(work.containers, service));
+    if (warning !== undefined) work.progress.print(`Warning: ${warning}\n`);
+  }
 }
 
 /**
@@ -72,11 +93,14 @@ export async function apply(steps: readonly Step[], work: Work): Promise<void> {
     else if (step.do === 'replace') await replace(step.batches, work);
     else if (step.do === 'replace in place') await replaceInPlace(step.replacements, step.why, work);
     else if (step.do === 'remove') await all(step.containers, (each) => remove(each, step.why, work));
-    else {
-      await create(step.container, work);
-      work.progress.done(step.container.node, 'created, not started: it keeps the image and environment');
-    }
+    else await createPlaceholder(step.container, work);
   }
+}
+
+async function createPlaceholder(container: DesiredContainer, work: Work): Promise<void> {
+  const volumes = volumesOf(await refreshed([{ id: await create(container, work) }], work));
+  const kept = volumes.map(({ source, path }) => `, and the volume ${source} at ${path}`).join('');
+  work.progress.done(container.node, `created, not started: it keeps the image and environment${kept}`);
 }
 
 /** After these errors the container is left as it is. */

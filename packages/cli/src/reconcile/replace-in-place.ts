@@ -4,7 +4,7 @@ import type { Work } from '../cluster/work.ts';
 import { CliError } from '../errors.ts';
 import { readyNow, untilReady } from '../readiness/wait.ts';
 import { all, createAndStart, remove, stop } from './lifecycle.ts';
-import type { Replacement } from './plan.ts';
+import type { Replacement } from './steps.ts';
 
 /**
  * Replaces balancers or sidecars by ones with the same names, and waits until everything that served serves again.
@@ -31,7 +31,7 @@ export async function replaceInPlace(
     await untilReady(together, work);
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
-    throw await undo(error, old, together, work);
+    throw await rollBack(error, old, together, work);
   }
 }
 
@@ -46,14 +46,14 @@ async function kill({ id, node }: FoundContainer, why: string, { engine, progres
  *
  * @param awaited the nodes that have to be ready after it
  */
-async function undo(
+async function rollBack(
   error: CliError,
   old: readonly FoundContainer[],
   awaited: readonly string[],
   work: Work,
 ): Promise<CliError> {
   const names = old.map(({ node }) => node);
-  work.progress.note(`${error.message}; going back to the old ${names.join(', ')}`);
+  work.progress.note(`${error.message}; rolling back ${names.join(', ')}`);
   let advice = `${names.join(', ')} ${names.length === 1 ? 'is' : 'are'} as before.`;
   try {
     const { containers } = await readCluster(work);
@@ -66,7 +66,7 @@ async function undo(
     await untilReady(awaited, work);
   } catch (second) {
     if (!(second instanceof CliError)) throw second;
-    advice = `Not all could be brought back: ${second.message}. See \`rollcall ps\`.`;
+    advice = `The rollback failed: ${second.message}. See \`rollcall ps\`.`;
   }
   return new CliError(error.code, error.message, { advice: [...error.advice, advice], cause: error });
 }

@@ -2,108 +2,124 @@ import { type FoundContainer, isLive, titleOf } from '../cluster/container.ts';
 import { isDrained, readStatuses } from '../cluster/node-status.ts';
 import type { Work } from '../cluster/work.ts';
 import { CliError } from '../errors.ts';
-import { readyNow, untilReady, watchesOn } from '../readiness/wait.ts';
-import { all, bringBack, createAndStart, drain, remove, start, stop } from './lifecycle.ts';
-import type { Batch } from './plan.ts';
+import { HealthWatch } from '../readiness/health-watch.ts';
+import { type Proof, readyNow, untilReady, watchesOn } from '../readiness/wait.ts';
+import { ResponseWatch } from '../responses/watch.ts';
+import { holdingRequests } from './hold.ts';
+import { all, create, createAndStart, drain, refreshed, remove, start, stop } from './lifecycle.ts';
+import { type Attempt, rollBack } from './roll-back.ts';
+import type { Batch } from './steps.ts';
 
 /**
- * Replaces nodes, batch by batch: the new ones start and have to serve without a fault, then the old ones stop. The
- * last old ones are only drained at first, and the new ones have to serve without them. Until then nothing is removed,
- * so that everything can be undone.
+ * Replaces nodes, batch by batch. No old node is removed until all new ones have served without a fault, so a rollback
+ * is possible until the end.
  *
  * @throws CliError the fault of the new nodes, after the old ones serve again and the new ones are removed
  */
 export async function replace(batches: readonly Batch[], work: Work): Promise<void> {
-  const { engine, progress, signal, watchMs } = work;
-  const proof = { forMs: watchMs, ...watchesOn(engine) };
-  const newNodes: string[] = [];
-  const replaced: FoundContainer[] = [];
-  const served: FoundContainer[] = [];
-  let current: Batch | undefined;
-  try {
-    for (const batch of batches) {
-      signal.throwIfAborted();
-      const isLast = batch === batches.at(-1);
-      const { old } = batch;
-      const nodes = nodesOf(batch);
-      const others = [...newNodes];
-      const isResumed = batch.start.length > 0 && !batch.isNew;
-      if (isResumed) {
-        // The old ones may have stopped before the interruption: then only these serve.
-        newNodes.push(...nodes);
-        replaced.push(...old);
-        served.push(...old);
-      } else current = batch;
-      await all(batch.create, (container) => createAndStart(container, work));
-      await all(batch.start, (container) => start(container, work));
-      await untilReady(nodes, work, { ...proof, others });
-      if (!isResumed) {
-        newNodes.push(...nodes);
-        current = undefined;
-        served.push(...(await readyNow(old, work)));
-        replaced.push(...(isLast ? await notDrained(old, work) : old));
-      }
-      await all(old, async (container) => {
-        if (isLast) return await drain(container, work);
-        const how = await stop(container, work);
-        if (how) progress.done(container.node, how);
-      });
-    }
-    await untilReady([], work, { ...proof, others: newNodes });
-  } catch (error) {
-    if (!(error instanceof CliError)) throw error;
-    throw await undo(error, { newNodes, replaced, served, current }, work);
+  const stoppingFirst = batches.filter(({ order }) => order === 'stop-first').flatMap(({ old }) => old);
+  const services = [...new Set(stoppingFirst.flatMap(({ service }) => service ?? []))];
+  for (const service of services) {
+    work.progress.note(
+      stopFirstNotice(
+        service,
+        stoppingFirst.filter((each) => each.service === service),
+      ),
+    );
   }
+  await holdingRequests(services, work, () => rollOut(batches, work));
   const old = batches.flatMap((batch) => batch.old.map(({ id }) => ({ id, why: batch.why })));
   await all(await refreshed(old, work), (container) => {
     return remove(container, old.find(({ id }) => id === container.id)?.why ?? '', work);
   });
 }
 
-/** How far a replacement has come. */
-interface Replaced {
-  /** New nodes whose old ones are stopped or drained. */
-  readonly newNodes: readonly string[];
-  /** Stopped or drained. */
-  readonly replaced: readonly FoundContainer[];
-  /** Those of them that were ready until then: the others are not waited for when they come back. */
-  readonly served: readonly FoundContainer[];
-  /** Its new nodes have come while the old ones still serve. */
-  readonly current: Batch | undefined;
+function stopFirstNotice(service: string, old: readonly FoundContainer[]): string {
+  const written = old.flatMap(({ mounts }) => mounts).filter(({ isWritable }) => isWritable);
+  const paths = [...new Set(written.map(({ path }) => path))].join(', ');
+  const reason = paths === '' ? '' : `, so that the two never write to ${paths} together`;
+  return `${service}: each old node stops before its successor starts${reason}; the balancers hold requests meanwhile`;
 }
 
-/** Brings the old nodes back, and removes the new ones: each as soon as the one that it was to replace serves. */
-async function undo(error: CliError, progress: Replaced, work: Work): Promise<CliError> {
-  const { newNodes, replaced, served, current } = progress;
-  work.progress.note(`${error.message}; going back to the old nodes`);
-  let advice = 'The new nodes are removed again. All others are as they were before.';
+async function rollOut(batches: readonly Batch[], work: Work): Promise<void> {
+  const old = batches.flatMap((batch) => batch.old);
+  // With `--watch 0`, a new node only has to become ready.
+  const responses = work.watchMs > 0 ? await ResponseWatch.start(old, work) : undefined;
+  const health = await HealthWatch.start(old, work.engine);
+  const proof = { ...watchesOn(work.engine), forMs: work.watchMs, health, responses };
+  const lastStartFirst = batches.findLast(({ order }) => order === 'start-first');
+  const attempts: Attempt[] = [];
   try {
-    const back = await refreshed(replaced, work);
-    const leaving = removeNew(current ? nodesOf(current) : [], work);
-    await all([leaving, ...back.map((each) => bringBack(each, work))], async (each) => await each);
-    await untilReady(
-      served.map(({ node }) => node),
-      work,
-    );
-    await removeNew(newNodes, work);
-  } catch (second) {
-    if (!(second instanceof CliError)) throw second;
-    advice = `Not all could be brought back: ${second.message}. See \`rollcall ps\`.`;
+    for (const batch of batches) {
+      work.signal.throwIfAborted();
+      const others = attempts.flatMap(({ newNodes }) => newNodes);
+      const attempt = attemptAt(batch);
+      attempts.push(attempt);
+      if (batch.order === 'stop-first') await stopFirst(batch, attempt, { ...proof, others }, work);
+      else await startFirst(batch, attempt, { ...proof, others }, batch === lastStartFirst, work);
+    }
+    // After a stop-first batch, the new nodes have already served alone.
+    if (batches.at(-1) !== lastStartFirst) return;
+    await untilReady([], work, { ...proof, others: attempts.flatMap(({ newNodes }) => newNodes) });
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error;
+    throw await rollBack(error, attempts, work);
   }
-  return new CliError(error.code, error.message, { advice: [...error.advice, advice], cause: error });
 }
 
-async function removeNew(nodes: readonly string[], work: Work): Promise<void> {
-  const { containers } = await work.read();
-  const leaving = containers.filter(({ node }) => nodes.includes(node));
-  await all(leaving, async (container) => {
-    await stop(container, work);
-    await work.engine.remove(container.id);
-    work.progress.done(titleOf(container), 'removed again');
-  });
+function attemptAt({ order, create, start, old, isNew }: Batch): Attempt {
+  const newNodes = [...create, ...start].map(({ node }) => node);
+  // The old nodes of an interrupted update may be stopped or drained already.
+  const retired = start.length > 0 && !isNew ? old : [];
+  return { order, newNodes, retired, awaited: retired };
 }
 
-/** Without nodes that the user has drained: they stay drained. */
+/**
+ * The new nodes serve alongside the old ones, and then the old ones stop.
+ *
+ * @param isLast its old nodes are only drained, so that they are back quickly if the new ones cannot serve alone
+ */
+async function startFirst(
+  batch: Batch,
+  attempt: Attempt,
+  proof: Proof,
+  isLast: boolean,
+  work: Work,
+): Promise<void> {
+  const { old } = batch;
+  await all(batch.create, (container) => createAndStart(container, work));
+  await all(batch.start, (container) => start(container, work));
+  await untilReady(attempt.newNodes, work, proof);
+  if (attempt.retired.length === 0) {
+    attempt.awaited = await readyNow(old, work);
+    attempt.retired = isLast ? await notDrained(old, work) : old;
+  }
+  await all(old, (container) => (isLast ? drain(container, work) : stopAndReport(container, work)));
+}
+
+/** The old nodes stop, and then the new ones start. */
+async function stopFirst(batch: Batch, attempt: Attempt, proof: Proof, work: Work): Promise<void> {
+  // They are created first: that shortens the gap, and a spec that the engine rejects causes none.
+  const created = await all(batch.create, async (container) => ({ id: await create(container, work) }));
+  const successors = [...(await refreshed(created, work)), ...batch.start];
+  await proof.responses?.probeBeforeStop(batch.old, successors);
+  if (attempt.retired.length === 0) {
+    attempt.awaited = await readyNow(batch.old, work);
+    attempt.retired = batch.old.filter((each) => isLive(each) || each.state === 'restarting');
+  }
+  // An interruption is not checked for between these two steps, because it would leave the service without a node.
+  work.signal.throwIfAborted();
+  await all(batch.old, (container) => stopAndReport(container, work));
+  await all(successors, (container) => start(container, work));
+  await untilReady(attempt.newNodes, work, proof);
+}
+
+async function stopAndReport(container: FoundContainer, work: Work): Promise<void> {
+  const how = await stop(container, work);
+  if (how) work.progress.done(titleOf(container), how.replace(/,$/, ''));
+}
+
+/** Leaves out the nodes that the user has drained: they stay drained after a rollback. */
 async function notDrained(
   containers: readonly FoundContainer[],
   { engine }: Work,
@@ -111,17 +127,4 @@ async function notDrained(
   const live = containers.filter(isLive);
   const statuses = await readStatuses(engine, live);
   return live.filter(({ node }) => !isDrained(statuses.get(node)));
-}
-
-/** Containers as they are now, without those that are gone. */
-async function refreshed(
-  containers: readonly { readonly id: string }[],
-  work: Work,
-): Promise<FoundContainer[]> {
-  const ids = new Set(containers.map(({ id }) => id));
-  return (await work.read()).containers.filter(({ id }) => ids.has(id));
-}
-
-function nodesOf({ create, start }: Batch): string[] {
-  return [...create, ...start].map(({ node }) => node);
 }

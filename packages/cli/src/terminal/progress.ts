@@ -32,6 +32,12 @@ export class Progress {
     this.#output.write(`  ${what}  ${paint('gray', `${seconds} s`)}\n`);
   }
 
+  /** Writes whole lines as they are. */
+  print(text: string): void {
+    this.end();
+    this.#output.write(text);
+  }
+
   /** What is awaited now: shown on a terminal until something else happens, elsewhere written once. */
   waiting(what: string): void {
     if (this.#output.isTTY) {

@@ -1,0 +1,136 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { request, Stage } from '@rollcall/testkit';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { appImage, ClusterUnderTest } from './cluster-under-test.ts';
+import { mostAtOnce } from './running-at-once.ts';
+
+const HOST = 'shop.example.com';
+
+/** The tests build on each other: each starts from the state that the previous one left. */
+let stage: Stage;
+let cluster: ClusterUnderTest;
+let image: string;
+
+beforeAll(async () => {
+  stage = await Stage.open('rollback');
+  cluster = await ClusterUnderTest.open(stage);
+  image = await appImage(stage, 'shop');
+  await cluster.up(
+    ...['--image', image, '--nodes', '1', '--route', HOST, '-e', `HOST=${HOST}`],
+    ...['--balancer-env', 'ROLLCALL_WAIT_SECONDS=2'],
+  );
+});
+
+afterAll(async () => {
+  await cluster?.run('down', '--volumes');
+  await stage?.close();
+});
+
+const get = (path: string) =>
+  request(`http://127.0.0.1:${cluster.http}${path}`, { headers: { host: HOST }, limitMs: 120_000 });
+
+/** Requests some paths in turn during an action. @returns the action's result and the statuses seen */
+async function underTraffic<T>(paths: readonly string[], act: () => Promise<T>): Promise<[T, number[]]> {
+  const statuses = new Set<number>();
+  const round = async () => {
+    for (const path of paths) statuses.add((await get(path)).status);
+  };
+  for (let count = 0; count < 30; count += 1) await round();
+  let isOver = false;
+  const client = (async () => {
+    while (!isOver) await Promise.all([round(), sleep(20)]);
+  })();
+  try {
+    return [await act(), [...statuses].sort()];
+  } finally {
+    isOver = true;
+    await client;
+  }
+}
+
+/** A change that must be rolled back. The watch is so long that only a fault ends it. @returns the error */
+async function rolledBack(...words: string[]): Promise<string> {
+  const before = await cluster.containers();
+  const { code, stderr } = await cluster.run('up', ...words, '--watch', '500');
+  expect({ code, stderr }).toEqual({
+    code: 1,
+    stderr: expect.stringContaining('The deploy was rolled back'),
+  });
+  expect(await cluster.containers()).toEqual(before);
+  return stderr.slice(stderr.indexOf('rollcall: '));
+}
+
+describe('a release that responds with 500', () => {
+  it("is rolled back without any traffic, by a probe with the route's host", async () => {
+    const error = await rolledBack('-e', 'BROKEN=/');
+    expect(error).toContain('s2 fails a request that the old nodes serve [BAD_RESPONSES]');
+    expect(error).toContain(`New: GET http://${HOST}/: 500\n  Old: GET http://${HOST}/: 200`);
+    expect(error).toContain('TypeError in /');
+  });
+
+  it('is rolled back when it hides that behind a redirect to HTTPS', async () => {
+    expect(await rolledBack('-e', 'BROKEN=/', '-e', 'FORCE_HTTPS=1')).toContain(
+      `New: GET https://${HOST}/: 500`,
+    );
+  });
+
+  it.each([
+    ['', []],
+    [', also with compression', ['--set', 'compression=on']],
+  ])('is rolled back by real responses when only one path fails%s', async (_, settings) => {
+    if (settings.length > 0) await cluster.succeed('up', ...settings);
+    const [error] = await underTraffic(['/', '/cart', '/about'], () => rolledBack('-e', 'BROKEN=/cart'));
+    expect(error).toMatch(
+      /the new nodes of web responded with 5xx to \d+ of \d+ requests, the old ones to 0 of/,
+    );
+    expect(error).toContain('Requests that failed:\n    GET /cart: 500\n');
+  });
+
+  it('is deployed with --watch 0, and an app that already had errors can be deployed', async () => {
+    expect(await cluster.run('up', '-e', 'BROKEN=/', '--watch', '0')).toMatchObject({ code: 0 });
+    // With two nodes in turn, this order sends all requests for the broken path to one of them.
+    const [outcome] = await underTraffic(['/', '/about'], () =>
+      cluster.run('up', '-e', 'VERSION=2', '--watch', '2'),
+    );
+    expect(outcome).toMatchObject({ code: 0 });
+    expect((await get('/about')).text()).toBe('2');
+    await cluster.succeed('up', '--env-rm', 'BROKEN');
+  });
+});
+
+describe('a node that does not become ready', () => {
+  it("is reported with the app's lines and the option that gives it more time", async () => {
+    const error = await rolledBack('-e', 'START_MS=900000', '--ready-limit', '6');
+    expect(error).toMatch(/\[NOT_READY\].*The app's last lines .*:\n {4}migrating\n.*--ready-limit 300/s);
+    expect(error).not.toContain('"level"');
+  });
+
+  it("is pointed to ROLLCALL_CHECK_HOST when the app rejects the check's host", async () => {
+    expect(await rolledBack('-e', 'ROLLCALL_CHECK=/', '--ready-limit', '10')).toContain(
+      '-e ROLLCALL_CHECK_HOST=',
+    );
+  });
+});
+
+describe('the only node of an HTTP service with a volume', () => {
+  it('stops first, and requests are held for longer than ROLLCALL_WAIT_SECONDS', async () => {
+    await cluster.succeed('up', '-v', `${stage.id}-data:/data`);
+    const [most, statuses] = await underTraffic(['/'], () =>
+      mostAtOnce(cluster, 'web', () => cluster.succeed('up', '-e', 'START_MS=4000', '-e', 'VERSION=3')),
+    );
+    expect({ most, statuses }).toEqual({ most: 1, statuses: [200] });
+  });
+
+  it('is compared with its predecessor, although the two never run together', async () => {
+    const most = await mostAtOnce(cluster, 'web', async () => {
+      expect(await rolledBack('-e', 'START_MS=0', '-e', 'BROKEN=/')).toContain('[BAD_RESPONSES]');
+    });
+    expect(most).toBe(1);
+    expect((await get('/')).text()).toBe('3');
+  });
+
+  it('starts first with --order start-first', async () => {
+    const up = () => cluster.succeed('up', '-e', 'START_MS=0', '--order', 'start-first');
+    expect(await mostAtOnce(cluster, 'web', up)).toBe(2);
+  });
+});
