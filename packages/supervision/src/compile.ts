@@ -1,7 +1,7 @@
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { SupervisionError } from './errors.ts';
-import { endGroupScript, finishScript } from './finish.ts';
+import { FINISH_TIMEOUT_MS, finishScript } from './finish.ts';
 import { LINES, logScript, type Output, outputBeside } from './log.ts';
 import { checkScript, runScript } from './run.ts';
 import { backoffOf, type Service, WAITS } from './service.ts';
@@ -75,7 +75,7 @@ function serviceDirectory(service: Service, all: readonly Service[]): Record<str
     ...(service.waits && { down: setting(''), [WAITS]: setting('') }),
     'down-signal': setting(stop?.signal ?? 'SIGTERM'),
     ...Object.fromEntries(Object.entries(stopScripts(service)).map(([path, text]) => [path, script(text)])),
-    'data/end-group': script(endGroupScript),
+    'timeout-finish': setting(FINISH_TIMEOUT_MS),
     ...(readiness?.by === 'check' && { 'data/check': script(checkScript(service, readiness.command)) }),
     ...(readiness && { 'notification-fd': setting(readiness.by === 'check' ? CHECK_FD : readiness.fd) }),
     ...(backoff && {

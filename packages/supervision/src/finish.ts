@@ -1,24 +1,20 @@
 import { PROGRAMS, ref, word } from './execline.ts';
 import { type Backoff, backoffOf, type Service } from './service.ts';
+import { EXIT_KILLED } from './stop-sequence.ts';
 
-/**
- * Ends the rest of a service's process group: a shell that runs an app does not pass signals on, and the app would keep its
- * port. s6 gives this script 5 s.
- */
-export const endGroupScript = `#!${PROGRAMS}/busybox sh
-# end-group PGID: asks what is left of a process group to end, and kills what has not after 4 s.
-exec 2>/dev/null
-kill -s TERM "-$1" || exit 0
-for _ in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20; do
-  sleep 0.2
-  kill -s 0 "-$1" || exit 0
-done
-kill -s KILL "-$1"
-`;
+/** How long s6 lets `finish` run. A killed process with much memory or pending I/O can take far longer than s6's 5 s to exit. */
+export const FINISH_TIMEOUT_MS = 60_000;
+
+/** `stop-leftovers` (images/runtime/build) may not signal one of the processes. */
+const EXIT_NOT_PERMITTED = 77;
 
 /**
  * The script that s6 runs after each death of the service, with the exit code (256 for a signal), the signal, the service's
- * name and its process group. It logs the death, and exits with 125 after too many: then s6 leaves the service down.
+ * name and its process group. It stops the processes that the service left behind and logs the death. After too many deaths it
+ * exits with 125: then s6 leaves the service down.
+ *
+ * A process that cannot be killed, such as a daemon that was started with sudo, exits only with the container. So the script
+ * stops the container, and leaves the restart to the engine.
  *
  * `data/stop` makes the file `down` before it sends a signal, so such an end is not a death. The file `data/backing-off` tells a
  * service that backs off from one that was taken down by `s6-svc -d`.
@@ -29,12 +25,19 @@ export function finishScript(service: Service, redirect: string): string {
   const backoff = backoffOf(service);
   return `#!${PROGRAMS}/execlineb -S4
 # After each death of the service ${service.name}.
-foreground { data/end-group ${ref('4')} }
+foreground { stop-leftovers ${ref('4')} }
+importas leftovers ?
 ifelse { eltest -e down } { s6-svdt-clear . }
 foreground
 {
   case \${1} { 256 { ${redirect}${log(service, `ended by signal ${ref('2')}`)} } }
   ${redirect}${log(service, `ended with exit code ${ref('1')}`)}
+}
+ifelse { eltest \${leftovers} -eq ${EXIT_NOT_PERMITTED} }
+{
+  foreground { ${redirect}${log(service, 'left a process of another user behind; stopping the container')} }
+  foreground { cd .. .s6-svscan/fail ${EXIT_KILLED} }
+  exit 125
 }
 ${backoff ? backoffScript(service, backoff, redirect) : 'exit 0'}
 `;

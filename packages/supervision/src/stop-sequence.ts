@@ -3,7 +3,7 @@ import { type Service, type StopLimit, WAITS } from './service.ts';
 import { stopOrders, stopStep } from './stop-time.ts';
 
 /** EX_SOFTWARE of sysexits.h: something had to be killed. */
-const EXIT_KILLED = 70;
+export const EXIT_KILLED = 70;
 
 /** For the last log lines, in s: a process that has left its service's group may keep a log open, and the engine may read late. */
 const LAST_LINES_SECONDS = '0.5';
