@@ -1,5 +1,6 @@
 import { getEventListeners } from 'node:events';
-import { createServer as createHttpServer, type RequestListener } from 'node:http';
+import { createServer as createHttpServer, type IncomingHttpHeaders, type RequestListener } from 'node:http';
+import { createServer as createHttp2Server } from 'node:http2';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { checkApp, checkNode } from './check.ts';
@@ -86,6 +87,47 @@ describe('an HTTP check', () => {
   it('ends at once when its signal aborts', async () => {
     const port = await app(() => undefined);
     expect(await checkApp(home, port, AbortSignal.abort())).toMatchObject({ passed: false });
+  });
+});
+
+describe.each(['http', 'h2c'] as const)('an %s check that is redirected to HTTPS', (protocol) => {
+  /** An app that responds with `status` to what a proxy received over HTTPS, and redirects the rest. */
+  function forcingHttps(status: number, location = 'https://shop.test/'): Promise<number> {
+    const respond = (
+      { headers }: { headers: IncomingHttpHeaders },
+      response: { writeHead(status: number, headers: { location: string }): unknown; end(): unknown },
+    ) => {
+      response.writeHead(headers['x-forwarded-proto'] === 'https' ? status : 301, { location });
+      response.end();
+    };
+    return listening(protocol === 'h2c' ? createHttp2Server(respond) : createHttpServer(respond));
+  }
+  const check = { ...home, protocol };
+
+  it.each([500, 503])('fails with %i behind the redirect', async (status) => {
+    expect(await checkApp(check, await forcingHttps(status), never)).toEqual({
+      passed: false,
+      problem: `GET / answered ${status} behind its redirect to HTTPS`,
+      refused: false,
+    });
+  });
+
+  it.each([200, 301, 400, 401, 404])('passes with %i behind the redirect', async (status) => {
+    expect(await checkApp(check, await forcingHttps(status), never)).toEqual({ passed: true });
+  });
+
+  it.each([
+    [200, 200, true],
+    [200, 404, false],
+    [301, 200, true],
+    [301, 500, false],
+  ])('that requires %i and gets %i behind the redirect passes: %s', async (wanted, status, passed) => {
+    const exact = { ...check, status: { least: wanted, most: wanted } };
+    expect(await checkApp(exact, await forcingHttps(status), never)).toMatchObject({ passed });
+  });
+
+  it('sends no forwarded headers after any other redirect', async () => {
+    expect(await checkApp(check, await forcingHttps(500, '/login'), never)).toEqual({ passed: true });
   });
 });
 

@@ -93,7 +93,7 @@ export function checkApp(
 ): Promise<CheckResult> {
   const at = { host, port };
   if (check.by === 'tcp') return checkTcp(at, signal);
-  return check.protocol === 'h2c' ? checkHttp2(check, at, signal) : checkHttp(check, at, signal);
+  return checkHttp(check, at, signal);
 }
 
 interface Endpoint {
@@ -103,10 +103,55 @@ interface Endpoint {
 
 type HttpCheck = AppCheck & { readonly by: 'http' };
 
-function checkHttp(check: HttpCheck, { host, port }: Endpoint, signal: AbortSignal): Promise<CheckResult> {
+interface CheckResponse {
+  readonly status: number;
+  readonly location: string | undefined;
+}
+
+/** What a balancer adds to a request that arrived over HTTPS. */
+const FORWARDED_HTTPS = {
+  'x-forwarded-for': LOCALHOST,
+  'x-forwarded-proto': 'https',
+  'x-forwarded-port': '443',
+};
+
+/**
+ * A redirect to HTTPS comes from middleware and proves nothing about the app, so the request is repeated with the forwarded
+ * headers. The first request has none, as many apps allow their health path only for requests that did not pass a proxy.
+ */
+async function checkHttp(check: HttpCheck, at: Endpoint, signal: AbortSignal): Promise<CheckResult> {
+  const { path, method = 'GET', status: wanted = USUAL_STATUS } = check;
+  const send = check.protocol === 'h2c' ? requestHttp2 : requestHttp1;
+  const isWanted = ({ status }: CheckResponse) => status >= wanted.least && status <= wanted.most;
+  const rejected = ({ status }: CheckResponse, where = ''): FailedCheck => ({
+    passed: false,
+    problem: `${method} ${path} answered ${status}${where}`,
+    refused: false,
+  });
+
+  const direct = await send(check, at, {}, signal);
+  if ('problem' in direct) return direct;
+  if (!isRedirectToHttps(direct)) return isWanted(direct) ? PASSED : rejected(direct);
+  const forwarded = await send(check, at, FORWARDED_HTTPS, signal);
+  if ('problem' in forwarded) return forwarded;
+  // Where the redirect is an accepted status, only a server error overrules it: a healthy API may have a 401 or 404 at `/`.
+  const hasPassed = isWanted(forwarded) || (isWanted(direct) && forwarded.status < 500);
+  return hasPassed ? PASSED : rejected(forwarded, ' behind its redirect to HTTPS');
+}
+
+function isRedirectToHttps({ status, location = '' }: CheckResponse): boolean {
+  return status >= 300 && status <= 399 && /^https:/i.test(location);
+}
+
+function requestHttp1(
+  check: HttpCheck,
+  { host, port }: Endpoint,
+  forwarded: Readonly<Record<string, string>>,
+  signal: AbortSignal,
+): Promise<CheckResponse | FailedCheck> {
   const { path, method = 'GET', protocol } = check;
   return new Promise((resolve) => {
-    const headers = { host: hostFor(check, port), 'user-agent': 'rollcall-check' };
+    const headers = { host: hostFor(check, port), 'user-agent': 'rollcall-check', ...forwarded };
     const options = { host, port, path, method, headers, agent: false, signal };
     // The balancers do not know the app's certificate either. Few apps need this module, or that for HTTP/2.
     const outgoing =
@@ -117,7 +162,7 @@ function checkHttp(check: HttpCheck, { host, port }: Endpoint, signal: AbortSign
     outgoing.on('close', () => clearTimeout(limit));
     outgoing.on('error', (error) => resolve(failed(`${method} ${path}`, error)));
     outgoing.on('response', (incoming) => {
-      resolve(judged(check, incoming.statusCode ?? 0));
+      resolve({ status: incoming.statusCode ?? 0, location: incoming.headers.location });
       // Reads the rest of the answer, whose errors do not matter.
       incoming.on('error', () => undefined).resume();
     });
@@ -125,7 +170,12 @@ function checkHttp(check: HttpCheck, { host, port }: Endpoint, signal: AbortSign
   });
 }
 
-function checkHttp2(check: HttpCheck, { host, port }: Endpoint, signal: AbortSignal): Promise<CheckResult> {
+function requestHttp2(
+  check: HttpCheck,
+  { host, port }: Endpoint,
+  forwarded: Readonly<Record<string, string>>,
+  signal: AbortSignal,
+): Promise<CheckResponse | FailedCheck> {
   const { path, method = 'GET' } = check;
   return new Promise((resolve) => {
     const authority = host.includes(':') ? `[${host}]` : host;
@@ -140,11 +190,16 @@ function checkHttp2(check: HttpCheck, { host, port }: Endpoint, signal: AbortSig
       signal.removeEventListener('abort', end);
       resolve({ passed: false, problem: `${method} ${path}: the app ended the connection`, refused: false });
     });
-    const stream = session.request({ ':method': method, ':path': path, ':authority': hostFor(check, port) });
+    const stream = session.request({
+      ':method': method,
+      ':path': path,
+      ':authority': hostFor(check, port),
+      ...forwarded,
+    });
     stream
       .on('error', () => undefined)
       .on('response', (headers) => {
-        resolve(judged(check, headers[':status'] ?? 0));
+        resolve({ status: headers[':status'] ?? 0, location: headers.location });
         session.destroy();
       });
     stream.end();
@@ -154,14 +209,6 @@ function checkHttp2(check: HttpCheck, { host, port }: Endpoint, signal: AbortSig
 /** Apps may refuse hosts other than localhost. */
 function hostFor({ host }: HttpCheck, port: number): string {
   return host ?? `${LOCALHOST}:${port}`;
-}
-
-function judged(
-  { path, method = 'GET', status: wanted = USUAL_STATUS }: HttpCheck,
-  status: number,
-): CheckResult {
-  const passed = status >= wanted.least && status <= wanted.most;
-  return passed ? { passed } : { passed, problem: `${method} ${path} answered ${status}`, refused: false };
 }
 
 function checkTcp({ host, port }: Endpoint, signal: AbortSignal): Promise<CheckResult> {
