@@ -42,6 +42,8 @@ export class AppWatch {
 
   async #run(): Promise<void> {
     while (!this.#closing.signal.aborted) {
+      // Before the check, so that `checkNow` during a check causes another one.
+      this.#pause = new AbortController();
       const result = await this.#parts.check(this.#readiness, this.#closing.signal);
       if (this.#closing.signal.aborted) return;
       const before = this.#readiness;
@@ -52,8 +54,6 @@ export class AppWatch {
   }
 
   async #wait(ms: number): Promise<void> {
-    this.#pause = new AbortController();
-    if (this.#closing.signal.aborted) return;
     await sleep(ms, undefined, { signal: this.#pause.signal }).catch(() => undefined);
   }
 }

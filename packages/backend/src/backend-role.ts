@@ -46,7 +46,7 @@ export function backendRole({ name, services, variables = {}, probe, ...defaults
     start: (context) => {
       const before = stateBefore(context.before);
       if (context.config.port === NO_PORT) return new Worker(context, names, before, probe);
-      return new Backend(context, before, probe);
+      return new Backend(context, names, before, probe);
     },
   });
 }

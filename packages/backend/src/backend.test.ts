@@ -67,7 +67,7 @@ function startBackend(before?: StateBefore): Backend {
     statusChanged: silent,
     healthy: (problem?: string) => problems.push(problem),
   };
-  return new Backend(context as unknown as Context<BackendConfig>, before);
+  return new Backend(context as unknown as Context<BackendConfig>, ['app'], before);
 }
 
 /** Waits until the node has sent exactly this. */
@@ -270,4 +270,15 @@ describe('while it joins', () => {
     await drained;
     expect(sent).toContain('idle?');
   });
+});
+
+it('is not ready in a crash loop, although its app passes the check', async () => {
+  await hasSent('ready', 'spread to ha');
+  for (const secondsAgo of [60, 40, 20, 0]) {
+    backend.servicesChanged([
+      { name: 'app', up: true, ready: true, held: false, since: Date.now() - secondsAgo * 1000 },
+    ]);
+  }
+  await hasSent('ready', 'spread to ha', 'starting', 'spread to ha');
+  expect(problems.at(-1)).toBe('the app is not ready: app is in a crash loop');
 });

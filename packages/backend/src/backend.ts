@@ -2,9 +2,11 @@ import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { BackendAnnouncement, Context, DrainBudget, RunningRole } from '@rollcall/handler';
 import type { BackendState, ServiceRoute, View } from '@rollcall/membership';
+import type { ServiceStatus } from '@rollcall/supervision';
 import { AppWatch } from './app-watch.ts';
 import { askBalancers, liveBalancers } from './balancers.ts';
 import { appCheck, checkNode, type Probe } from './check.ts';
+import { CrashLoopDetector } from './crash-loop.ts';
 import { Drain } from './drain.ts';
 import { logCheck } from './log-check.ts';
 import { notReadyYet, type Readiness } from './readiness.ts';
@@ -30,6 +32,7 @@ export function announcement(
 /** Announces the node when its app is ready, and has the balancers drain it before it ends. */
 export class Backend implements RunningRole {
   readonly #context: Context<BackendConfig>;
+  readonly #crashes: CrashLoopDetector;
   readonly #app: AppWatch;
   /** Undefined until they are known. A node that was never announced has none to wait for. */
   #balancers: readonly string[] | undefined;
@@ -49,10 +52,16 @@ export class Backend implements RunningRole {
   #drain: Drain | undefined;
 
   /**
+   * @param services the app's s6 services
    * @param before how an earlier handler left the node, in this start of its container
    * @param probe what else has to pass for the app to be ready
    */
-  constructor(context: Context<BackendConfig>, before?: StateBefore, probe?: Probe) {
+  constructor(
+    context: Context<BackendConfig>,
+    services: readonly string[],
+    before?: StateBefore,
+    probe?: Probe,
+  ) {
     this.#context = context;
     this.#balancers = before ? undefined : [];
     this.#isDraining = before?.state === 'draining';
@@ -62,10 +71,12 @@ export class Backend implements RunningRole {
     const check = appCheck(config);
     const { address } = context.node;
     this.#routes = initialRoutes(routes, before?.routes);
+    this.#crashes = new CrashLoopDetector(services);
     this.#app = new AppWatch({
       before: before?.readiness ?? notReadyYet(Date.now()),
       check: async ({ ready: isReady }, signal) => {
-        const result = await checkNode({ check, port, address, isReady }, signal);
+        const result =
+          this.#crashes.failure(Date.now()) ?? (await checkNode({ check, port, address, isReady }, signal));
         return result.passed && probe ? await probe(signal) : result;
       },
       onCheck: (readiness, before) => this.#appChecked(readiness, before),
@@ -116,7 +127,8 @@ export class Backend implements RunningRole {
     await this.#announce();
   }
 
-  servicesChanged(): void {
+  servicesChanged(statuses: readonly ServiceStatus[] = []): void {
+    this.#crashes.observe(statuses);
     this.#app.checkNow();
   }
 

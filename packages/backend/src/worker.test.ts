@@ -42,7 +42,7 @@ it('is ready while its app stays up', async () => {
   worker = start();
   await untilState('ready');
   isUp = false;
-  worker.servicesChanged();
+  worker.servicesChanged([]);
   await untilState('starting');
   expect(problems).toEqual([undefined, 'the app is not ready: app does not stay up']);
   expect(worker.status()).toMatchObject({ service: 'jobs', routes: [] });
@@ -65,7 +65,7 @@ it('is drained when its app has ended, and starts it when that is undone', async
   await untilState('ready');
   await worker.drain({ signal: new AbortController().signal, deadline: 0 });
   isUp = false;
-  worker.servicesChanged();
+  worker.servicesChanged([]);
   expect(worker.status()).toMatchObject({ state: 'draining', hasEnded: true });
   isUp = true;
   await worker.undrain();

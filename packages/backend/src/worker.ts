@@ -1,7 +1,9 @@
 import type { Context, DrainBudget, RunningRole } from '@rollcall/handler';
 import type { BackendState } from '@rollcall/membership';
+import type { ServiceStatus } from '@rollcall/supervision';
 import { AppWatch } from './app-watch.ts';
 import { type CheckResult, PASSED, type Probe } from './check.ts';
+import { CrashLoopDetector } from './crash-loop.ts';
 import { logCheck } from './log-check.ts';
 import { notReadyYet, type Readiness } from './readiness.ts';
 import { type BackendStatus, backendStatus, type StateBefore } from './status.ts';
@@ -22,6 +24,7 @@ export class Worker implements RunningRole {
   readonly #context: Context<BackendConfig>;
   readonly #services: readonly string[];
   readonly #probe: Probe | undefined;
+  readonly #crashes: CrashLoopDetector;
   readonly #app: AppWatch;
   /** A service may have ended since the last check. */
   #hasChanged = true;
@@ -43,6 +46,7 @@ export class Worker implements RunningRole {
     this.#services = services;
     this.#probe = probe;
     this.#isDraining = before?.state === 'draining';
+    this.#crashes = new CrashLoopDetector(services);
     this.#app = new AppWatch({
       before: before?.readiness ?? notReadyYet(Date.now()),
       check: (readiness, signal) => this.#check(readiness, signal),
@@ -61,16 +65,18 @@ export class Worker implements RunningRole {
     await Promise.all(this.#services.map((name) => this.#context.services.up(name)));
     this.#isDraining = false;
     this.#hasEnded = false;
-    this.servicesChanged();
+    this.#crashes.reset();
+    this.refresh();
   }
 
-  servicesChanged(): void {
-    this.#hasChanged = true;
-    this.#app.checkNow();
+  servicesChanged(statuses: readonly ServiceStatus[] = []): void {
+    this.#crashes.observe(statuses);
+    this.refresh();
   }
 
   refresh(): void {
-    this.servicesChanged();
+    this.#hasChanged = true;
+    this.#app.checkNow();
   }
 
   status(): WorkerStatus {
@@ -89,6 +95,8 @@ export class Worker implements RunningRole {
   }
 
   async #check({ ready: isReady }: Readiness, signal: AbortSignal): Promise<CheckResult> {
+    const crash = this.#crashes.failure(Date.now());
+    if (crash) return crash;
     // Each look at a service is a process.
     const isKnown = isReady && !this.#hasChanged;
     this.#hasChanged = false;

@@ -28,10 +28,10 @@ export function runningRoleChecks(role: Role): Record<string, () => Promise<void
     }),
     'it can refresh at any time': whileRunning(async (running, node) => {
       running.refresh?.();
-      running.servicesChanged?.();
+      running.servicesChanged?.([]);
       node.showMembers(running);
       running.refresh?.();
-      running.servicesChanged?.();
+      running.servicesChanged?.([]);
       checkStatus(running);
     }),
     'its drain ends with its budget without an answer of a balancer, also a second time': whileRunning(

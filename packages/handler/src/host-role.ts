@@ -4,7 +4,9 @@ import { ServiceMonitor, type Supervisor } from '@rollcall/supervision';
 import { EventLog } from './event-log.ts';
 import { Host } from './host.ts';
 import { createLog } from './log.ts';
+import { MemoryMonitor } from './memory-monitor.ts';
 import type { NodeFile } from './node-file.ts';
+import { memoryCounters } from './out-of-memory.ts';
 import { EVENT_LOG, HEALTHY_FILE, STATUS_FILE, STOPPING_MARK } from './paths.ts';
 import { followsEvents, type Role } from './role.ts';
 import type { Settings } from './settings.ts';
@@ -53,6 +55,7 @@ export async function hostRole(
     cluster,
     services,
     serviceMonitor: new ServiceMonitor(services, log),
+    memoryMonitor: new MemoryMonitor(memoryCounters(), log, before?.outOfMemory),
     eventLog: new EventLog(EVENT_LOG, (err) => log.error({ err }, `${EVENT_LOG} cannot be written`)),
     statusFile: new StatusFile({ status: STATUS_FILE, healthy: HEALTHY_FILE }, (err) =>
       log.error({ err }, `${STATUS_FILE} cannot be written`),

@@ -8,6 +8,7 @@ import { pino } from 'pino';
 import { describe, expect, it, vi } from 'vitest';
 import { EventLog } from './event-log.ts';
 import { Host } from './host.ts';
+import { MemoryMonitor } from './memory-monitor.ts';
 import { type Before, type Context, defineHandler, type Role, type RunningRole } from './role.ts';
 import type { NodeStatus } from './status.ts';
 import { StatusFile } from './status-file.ts';
@@ -103,6 +104,7 @@ async function hosted(hooks: RunningRole, options: Options = {}) {
     cluster: cluster as unknown as Cluster,
     services: services as unknown as Supervisor,
     serviceMonitor,
+    memoryMonitor: new MemoryMonitor(() => undefined, pino({ enabled: false })),
     eventLog: new EventLog(join(folder, 'serf.log'), (error) => expect.unreachable(error.message)),
     statusFile,
     drainSeconds,

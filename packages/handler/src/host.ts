@@ -15,6 +15,7 @@ import type { ServiceMonitor, ServiceStatus, Supervisor } from '@rollcall/superv
 import type { Logger } from 'pino';
 import { refreshRole } from './deprecated.ts';
 import type { EventLog } from './event-log.ts';
+import type { MemoryMonitor } from './memory-monitor.ts';
 import type { BackendAnnouncement, Before, NodeIdentity, Role, RunningRole } from './role.ts';
 import { AGENT } from './services.ts';
 import { duplicateNameProblem, nodeStatus, type Phase } from './status.ts';
@@ -37,6 +38,7 @@ export interface HostParts {
   readonly cluster: Cluster;
   readonly services: Supervisor;
   readonly serviceMonitor: ServiceMonitor;
+  readonly memoryMonitor: MemoryMonitor;
   readonly eventLog: EventLog;
   readonly statusFile: StatusFile;
   readonly drainSeconds: number;
@@ -68,6 +70,7 @@ export class Host {
 
   async start(): Promise<void> {
     const { identity, agentPorts, log, cluster, services, serviceMonitor, config, before } = this.#parts;
+    const { memoryMonitor } = this.#parts;
     cluster.on('problem', () => this.#writeStatus());
     await this.#announce(this.#role.backendTags?.(config as never, before));
     this.#running = await this.#role.start({
@@ -89,10 +92,13 @@ export class Host {
       },
     });
     cluster.on('view', (view, changes) => this.#viewChanged(view, changes));
+    memoryMonitor.watch(() => this.#writeStatus());
     serviceMonitor.watch((statuses) => {
+      // The status that shows an exit also shows its cause.
+      memoryMonitor.check();
       this.#services = statuses;
       this.#writeStatus();
-      void this.#hook('servicesChanged', () => this.#running?.servicesChanged?.());
+      void this.#hook('servicesChanged', () => this.#running?.servicesChanged?.(statuses));
     });
     const view = cluster.view();
     if (view) this.#viewChanged(view, diffViews(undefined, view));
@@ -142,6 +148,7 @@ export class Host {
     const mayLeave = this.#parts.isContainerStopping() && leftMs >= LEAVE_MS;
     const leaving = mayLeave ? this.#leave(AbortSignal.timeout(Math.ceil(leftMs))) : undefined;
     this.#parts.serviceMonitor.close();
+    this.#parts.memoryMonitor.close();
     await this.#hook('close', () => this.#running?.close?.());
     this.#setPhase('stopped');
     await this.#parts.statusFile.close();
@@ -220,7 +227,7 @@ export class Host {
   }
 
   #writeStatus(): void {
-    const { identity, cluster, statusFile, before } = this.#parts;
+    const { identity, cluster, statusFile, memoryMonitor, before } = this.#parts;
     const startProblem = this.#phase === 'starting' ? 'the agent has not answered yet' : undefined;
     statusFile.write(() =>
       nodeStatus({
@@ -231,11 +238,13 @@ export class Host {
         view: cluster.view(),
         services: this.#services,
         // The problems of the node explain that of the role.
-        problem:
+        problem: memoryMonitor.explain(
           cluster.problem() ??
-          duplicateNameProblem(identity, cluster.view()) ??
-          this.#problem ??
-          startProblem,
+            duplicateNameProblem(identity, cluster.view()) ??
+            this.#problem ??
+            startProblem,
+        ),
+        outOfMemory: memoryMonitor.outOfMemory,
         // Until the role has started, the status of the earlier handler: this one may be killed, too.
         roleStatus: this.#running ? this.#running.status?.() : before?.roleStatus,
       }),

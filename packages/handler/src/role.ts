@@ -7,10 +7,11 @@ import {
   type Queries,
   type View,
 } from '@rollcall/membership';
-import type { Service, Supervisor } from '@rollcall/supervision';
+import type { Service, ServiceStatus, Supervisor } from '@rollcall/supervision';
 import type { Logger } from 'pino';
 import type { FormerContext, FormerHooks } from './deprecated.ts';
 import { HandlerError } from './errors.ts';
+import type { OutOfMemory } from './out-of-memory.ts';
 import { ROLE_MODULE } from './paths.ts';
 import { settings } from './settings.ts';
 import { type ConfigOf, joinVariables, type Variables } from './variable.ts';
@@ -75,6 +76,7 @@ export interface Before {
   readonly isDraining: boolean;
   /** The status of the role. */
   readonly roleStatus: unknown;
+  readonly outOfMemory?: OutOfMemory;
 }
 
 /** A running role. Hooks of one kind are called one at a time. An error in a hook is logged, and the node runs on. */
@@ -89,7 +91,7 @@ export interface RunningRole extends FormerHooks {
   /** Undoes a drain. */
   undrain?(): Promise<void>;
   /** A service of this node has started or ended. */
-  servicesChanged?(): void;
+  servicesChanged?(statuses?: readonly ServiceStatus[]): void;
   /** Checks everything again, also refused settings (SIGHUP). */
   refresh?(): void;
   /** JSON, for `rollcall ps` and `rollcall why`. Read again after `context.statusChanged()`. */

@@ -3,6 +3,7 @@ import { rm, writeFile } from 'node:fs/promises';
 import type { Log } from '@rollcall/membership';
 import { writeIfChanged } from '@rollcall/templating/files';
 import * as v from 'valibot';
+import { outOfMemorySchema } from './out-of-memory.ts';
 import type { Before } from './role.ts';
 import type { NodeStatus } from './status.ts';
 
@@ -55,7 +56,11 @@ export class StatusFile {
   }
 }
 
-const Status = v.pipe(v.string(), v.parseJson(), v.object({ phase: v.string(), roleStatus: v.unknown() }));
+const Status = v.pipe(
+  v.string(),
+  v.parseJson(),
+  v.object({ phase: v.string(), roleStatus: v.unknown(), outOfMemory: v.exactOptional(outOfMemorySchema) }),
+);
 
 /**
  * Reads the last status of an earlier handler; undefined where there was none in this start of the container, which
@@ -76,6 +81,6 @@ export function readBefore(file: string, log: Pick<Log, 'warn'>): Before | undef
     );
     return undefined;
   }
-  const { phase, roleStatus } = status.output;
-  return { isDraining: phase === 'draining' || phase === 'drained', roleStatus };
+  const { phase, ...known } = status.output;
+  return { isDraining: phase === 'draining' || phase === 'drained', ...known };
 }

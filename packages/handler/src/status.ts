@@ -1,5 +1,6 @@
 import { isBackend, type Member, type View } from '@rollcall/membership';
 import type { ServiceStatus } from '@rollcall/supervision';
+import type { OutOfMemory } from './out-of-memory.ts';
 import type { NodeIdentity } from './role.ts';
 
 /** `starting`: the agent has not answered yet. `drained`: out of rotation, and the drain is over. */
@@ -32,6 +33,8 @@ export interface NodeStatus {
   readonly services: readonly ServiceStatus[];
   /** Why the node is unhealthy. */
   readonly problem?: string;
+  /** Absent until the kernel kills a process of the container for lack of memory. */
+  readonly outOfMemory?: OutOfMemory;
   /** The `status()` of the role. */
   readonly roleStatus: unknown;
 }
@@ -44,6 +47,7 @@ export interface StatusParts {
   readonly view: View | undefined;
   readonly services: readonly ServiceStatus[];
   readonly problem: string | undefined;
+  readonly outOfMemory?: OutOfMemory | undefined;
   readonly roleStatus: unknown;
 }
 
@@ -57,6 +61,7 @@ export function nodeStatus(parts: StatusParts): NodeStatus {
     members: parts.view?.members.map(memberLine) ?? [],
     services: parts.services,
     ...(parts.problem === undefined ? {} : { problem: parts.problem }),
+    ...(parts.outOfMemory && { outOfMemory: parts.outOfMemory }),
     roleStatus: parts.roleStatus ?? null,
   };
 }

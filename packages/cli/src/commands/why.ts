@@ -24,6 +24,7 @@ import { type ServiceLine, serviceLines } from '../overview/services.ts';
 import { findWithNodesByHand } from '../overview/started-by-hand.ts';
 import { exitsOf, exitsText } from '../readiness/exits.ts';
 import { notReady } from '../readiness/not-ready.ts';
+import { outOfMemoryNotes } from '../readiness/out-of-memory.ts';
 import { table } from '../terminal/text.ts';
 
 const nodeOrAddress = word({
@@ -109,16 +110,20 @@ async function currentState(
   const own = await readStatuses(engine, [container]);
   const [first] = notReady([container], balancers, own);
   const title = titleOf(container);
-  const isWorker = workerState(own.get(node)) !== undefined;
-  if (!first) {
-    if (container.role === 'balancer') return `${title} follows the cluster`;
-    return `${title} ${isWorker ? 'works, and takes no requests' : 'is in rotation at every balancer'}`;
-  }
   const status = own.get(node);
+  const isWorker = workerState(status) !== undefined;
+  const kills = outOfMemoryNotes(status);
+  if (!first) {
+    const serving = isWorker ? 'works, and takes no requests' : 'is in rotation at every balancer';
+    const state = container.role === 'balancer' ? 'follows the cluster' : serving;
+    // Balancers keep a node that has a problem if its service has no healthy one.
+    const problems = [status?.problem ?? [], kills].flat();
+    return `${title} ${state}${problems.length > 0 ? `, but ${problems.join('; ')}` : ''}`;
+  }
   const more = status
     ? (await exitsOf(engine, container, status)).map(exitsText)
     : [await problemOf(engine, container, status)].filter((problem) => problem !== undefined);
-  return `${title} ${isWorker ? 'does not work' : 'is not in rotation'}: ${[first.why, ...more].join('; ')}`;
+  return `${title} ${isWorker ? 'does not work' : 'is not in rotation'}: ${[first.why, ...kills, ...more].join('; ')}`;
 }
 
 /** The service of a node, and its routes; undefined for balancers, and when it is not known. */

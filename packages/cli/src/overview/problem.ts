@@ -5,6 +5,10 @@ import { DEFAULT_SERVICE } from '../cluster/service-variables.ts';
 import { serviceFlag } from '../command-line/common-options.ts';
 import type { ContainerLife, Engine } from '../engine/engine.ts';
 import { exitsOf, exitsText, timesText } from '../readiness/exits.ts';
+import { outOfMemoryNotes } from '../readiness/out-of-memory.ts';
+
+/** An out-of-memory kill remains a problem for a day, even if the app was restarted at once. */
+const OUT_OF_MEMORY_SHOWN_MS = 86_400_000;
 
 /**
  * What is wrong with a container, as far as is known.
@@ -20,9 +24,10 @@ export async function problemOf(
   if (isPlaceholder(container)) return undefined;
   if (state === 'paused') return `it is paused; \`docker unpause ${name}\` resumes it`;
   if (status) {
-    if (status.problem === undefined) return undefined;
+    const kills = outOfMemoryNotes(status, Date.now() - OUT_OF_MEMORY_SHOWN_MS);
+    if (status.problem === undefined) return kills[0];
     const exits = await exitsOf(engine, container, status);
-    return [status.problem, ...exits.map(exitsText)].join('; ');
+    return [status.problem, ...kills, ...exits.map(exitsText)].join('; ');
   }
   const life = await engine.life(id);
   if (isLive(container) || life.state === 'running') {

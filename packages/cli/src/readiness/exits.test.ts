@@ -78,3 +78,13 @@ it.each<[string, Parameters<typeof faultOf>, string | undefined]>([
 ])('a node that %s', (_what, question, expected) => {
   expect(faultOf(...question)?.what).toBe(expected);
 });
+
+it('names an out-of-memory kill, and the option that helps', () => {
+  const outOfMemory = { kills: 3, lastAt: '2026-01-31T12:00:00.000Z', limitBytes: 2 ** 27 };
+  const killed = { ...status, outOfMemory };
+  expect(faultOf(killed, ended(3, 'exit code 137'), false)).toEqual({
+    code: 'NODE_DOWN',
+    what: expect.stringContaining('exit code 137, 3 times; it ran out of memory (limit: 128 MiB)'),
+    advice: [expect.stringContaining('--memory')],
+  });
+});

@@ -1,10 +1,11 @@
 /** Reads how the services of a node have ended, and decides whether the node can still become ready. */
-import { LIVE_SCANDIR } from '@rollcall/handler';
+import { LIVE_SCANDIR, outOfMemoryText } from '@rollcall/handler';
 import type { FoundContainer } from '../cluster/container.ts';
 import type { ReadStatus } from '../cluster/node-status.ts';
 import type { Engine } from '../engine/engine.ts';
 import { execProgram } from '../engine/exec-program.ts';
 import type { CliErrorCode } from '../errors.ts';
+import { outOfMemoryKills } from './out-of-memory.ts';
 
 /** How an s6 service in a node has ended. */
 export interface Exits {
@@ -105,6 +106,8 @@ const CANNOT_START: Readonly<Record<string, string>> = {
   'exit code 127': 'Its command is not in the image: check ROLLCALL_COMMAND.',
 };
 
+const MORE_MEMORY = 'Give it more memory (--memory, or mem_limit in Compose), or make the app use less.';
+
 /**
  * The fault that keeps a node from becoming ready; undefined while it may still do so.
  *
@@ -118,9 +121,10 @@ export function faultOf(
 ): Fault | undefined {
   const fatal = exits.find(({ count, how }) => hasServed || count >= EXITS_TO_GIVE_UP || how in CANNOT_START);
   if (fatal) {
-    const advice = CANNOT_START[fatal.how];
-    const what = `does not work: ${exitsText(fatal)}`;
-    return { code: 'NODE_DOWN', what, advice: advice === undefined ? [] : [advice] };
+    const kills = outOfMemoryKills(status);
+    const what = `does not work: ${exitsText(fatal)}${kills ? `; ${outOfMemoryText(kills)}` : ''}`;
+    const advice = [CANNOT_START[fatal.how] ?? [], kills ? MORE_MEMORY : []].flat();
+    return { code: 'NODE_DOWN', what, advice };
   }
   // The node has checked its own sockets: waiting does not help.
   if (!status?.problem?.includes('localhost only')) return undefined;
