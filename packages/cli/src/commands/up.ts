@@ -155,7 +155,14 @@ export const up = defineCommand({
     const { nodes: count, image: imageName, 'env-rm': unset, route: routed, prefix } = values;
     const secrets = values.secret && (await givenSecrets(values.secret, containers, engine));
     const options = {
-      ...{ nodes: count, image: imageName, env: await givenVariables(values), unset, routes: routed, prefix },
+      ...{
+        nodes: count,
+        image: imageName,
+        env: await givenVariables(values, (warning) => host.stderr.write(`Warning: ${warning}\n`)),
+        unset,
+        routes: routed,
+        prefix,
+      },
       ...{ ...runOptionsIn(values), settings: values.set, secrets: secrets?.versions },
     };
     const services = await Promise.all(
