@@ -18,6 +18,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include "container.h"
+#include "entrypoint.h"
 #include "plain.h"
 
 #define RUN "/run/rollcall"
@@ -27,9 +28,10 @@
 #define WRITES "/opt/rollcall/writes"
 #define PLAIN "/opt/rollcall/plain"
 #define COLLECT "/opt/rollcall/node_modules/@rollcall/handler/dist/collect.js"
+#define EXPLAIN_AFTER_SECONDS 3
 
 /* As of sysexits.h. */
-enum { USAGE = 64, OS_ERROR = 71, CANNOT_CREATE = 73, NOT_FOUND = 127, NOT_EXECUTABLE = 126 };
+enum { USAGE = 64, OS_ERROR = 71, CANNOT_CREATE = 73, BAD_CONFIGURATION = 78, NOT_FOUND = 127, NOT_EXECUTABLE = 126 };
 
 extern char **environ;
 
@@ -222,13 +224,58 @@ static void end(int signal_number) {
   _exit(0);
 }
 
-int main(int count, char **words) {
-  if (count > 1 && words[1][0] == '-') {
-    say("%s is no option of this image: its services are configured by environment variables ROLLCALL_*.", words[1]);
-    say("A command to run in their stead is given without a dash, as in: docker run -it IMAGE sh");
-    return USAGE;
+/* s6-svscan holds this FIFO open for reading. */
+static int is_node_running(void) {
+  int control = open(SCANDIR "/.s6-svscan/control", O_WRONLY | O_NONBLOCK | O_CLOEXEC);
+  return control >= 0 && close(control) == 0;
+}
+
+/*
+ * A command that keeps running without a terminal is probably a server that was meant to be the app of a node. The delay
+ * keeps the output of short commands clean.
+ */
+static void explain_missing_node(const char *program) {
+  int is_container_command = getpid() == 1 || getppid() == 1;
+  if (!is_container_command || isatty(0) || access(BUILT_SCANDIR "/app", F_OK) != 0 || fork() != 0) return;
+  close(STDIN_FILENO);
+  close(STDOUT_FILENO);
+  sleep(EXPLAIN_AFTER_SECONDS);
+  /* The command may have been a script that starts the node itself. */
+  if (!is_node_running()) {
+    say("This container is not a node and gets no requests: its command (%s) runs instead of Rollcall.", program);
+    say("To run it as the app of a node, move it from CMD or Compose's `command:` to the variable ROLLCALL_COMMAND.");
   }
-  if (count > 1) become(words + 1);
+  _exit(0);
+}
+
+static void become_command(char **given) {
+  char **command = with_entrypoint(given);
+  if (command[0][0] == '-') {
+    say("%s is no option of this image: its services are configured by environment variables ROLLCALL_*.", command[0]);
+    say("A command to run in their stead is given without a dash, as in: docker run -it IMAGE sh");
+    exit(USAGE);
+  }
+  explain_missing_node(given[0]);
+  become(command);
+}
+
+static void require_startable(void) {
+  if (getpid() != 1 && is_node_running()) {
+    say("This container already runs a node. Make a script that ends with /init the image's ENTRYPOINT, not its CMD.");
+    exit(BAD_CONFIGURATION);
+  }
+  const char *init_system = app_that_needs_pid_1();
+  if (!init_system) return;
+  say("This image starts %s, which must be PID 1. In a node, Rollcall is PID 1.", init_system);
+  say("Start the original image with `docker run`, then add it with `rollcall add CONTAINER --port PORT`.");
+  say("Or start the app without %s: `rollcall up --entrypoint PROGRAM -- ARGUMENTS`.", init_system);
+  exit(BAD_CONFIGURATION);
+}
+
+int main(int count, char **words) {
+  if (count > 1) become_command(words + 1);
+  add_entrypoint_to_app();
+  require_startable();
 
   /* A first process gets no signal that it does not catch: without this, a stop at this early time would be lost. */
   signal(SIGTERM, end);

@@ -1,5 +1,5 @@
 import { backendRole } from '@rollcall/backend';
-import { parsed } from '@rollcall/handler';
+import { oneOf, parsed } from '@rollcall/handler';
 import { defineService } from '@rollcall/supervision';
 import { healthProbe, readHealthCommand } from './health-command.ts';
 
@@ -15,6 +15,17 @@ const command = parsed<string | undefined>({
   parse: (text) => (/\r(?:\n|$)/.test(text) ? undefined : text),
   plain: '[A-Za-z0-9/._-][ -~]*',
 });
+
+/** Read by init (images/runtime/build/entrypoint.c). */
+const entrypoint = {
+  ...oneOf({
+    name: 'ROLLCALL_ENTRYPOINT',
+    about: "Whether a wrapped image's ENTRYPOINT may precede ROLLCALL_COMMAND",
+    words: ['auto', 'off'],
+    fallback: 'auto',
+  }),
+  verbatim: true,
+};
 
 const PORT = 8080;
 
@@ -33,6 +44,6 @@ export default backendRole({
   mayBeWorker: true,
   check: 'tcp',
   services: [app],
-  variables: { command },
+  variables: { command, entrypoint },
   ...(health && { probe: healthProbe(health) }),
 });

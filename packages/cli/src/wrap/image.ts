@@ -1,3 +1,5 @@
+import querystring from 'node:querystring';
+import * as v from 'valibot';
 import type { Environment } from '../cluster/container.ts';
 
 /** What an image says of its containers, in the Engine API's words, which Docker and Podman share. */
@@ -27,8 +29,29 @@ export interface FinishedImage {
 }
 
 /** The words that start the image's app: what a container of it would run. */
-export function commandOf({ Entrypoint, Cmd }: ImageConfig): string[] {
-  return [Entrypoint ?? [], Cmd ?? []].flat();
+export function commandOf(config: ImageConfig): string[] {
+  return [...entrypointOf(config), ...(config.Cmd ?? [])];
+}
+
+export function entrypointOf({ Entrypoint }: ImageConfig): string[] {
+  const words = [Entrypoint ?? []].flat();
+  // Docker's way to clear the ENTRYPOINT of a parent image.
+  return words.length === 1 && words[0] === '' ? [] : words;
+}
+
+/** On a wrapped image: the ENTRYPOINT of the original, as URI-encoded JSON. */
+export const ENTRYPOINT_LABEL = 'rollcall.entrypoint';
+const entrypointLabel = v.pipe(
+  v.string(),
+  v.transform((text) => querystring.unescape(text)),
+  v.parseJson(),
+  v.array(v.string()),
+);
+
+/** The ENTRYPOINT that an image had before it was wrapped; undefined if it does not record one. */
+export function originalEntrypoint({ Labels }: ImageConfig): string[] | undefined {
+  const parsed = v.safeParse(entrypointLabel, Labels?.[ENTRYPOINT_LABEL]);
+  return parsed.success ? parsed.output : undefined;
 }
 
 /** The TCP ports that the image says it listens on, in ascending order. */

@@ -1,7 +1,15 @@
-import { commandOf, type FinishedImage, type Healthcheck, type ImageConfig } from './image.ts';
+import {
+  commandOf,
+  ENTRYPOINT_LABEL,
+  entrypointOf,
+  type FinishedImage,
+  type Healthcheck,
+  type ImageConfig,
+} from './image.ts';
 
 /** Where the node finds what the image says of its app: read by @rollcall/app-handler and its service `app`. */
 const COMMAND = 'opt/rollcall/app/command';
+const ENTRYPOINT = 'opt/rollcall/app/entrypoint';
 const HEALTH = 'opt/rollcall/app/health.json';
 const STOP_SIGNAL = 'opt/rollcall/scandir/app/down-signal';
 
@@ -33,12 +41,8 @@ export interface Recipe {
 export function recipeFor({ id, config }: FinishedImage, runtime: string, port: AppPort | undefined): Recipe {
   const health = healthOf(config);
   const files = new Map([
-    [
-      `app/${COMMAND}`,
-      commandOf(config)
-        .map((word) => `${word}\0`)
-        .join(''),
-    ],
+    [`app/${COMMAND}`, nulTerminated(commandOf(config))],
+    [`app/${ENTRYPOINT}`, nulTerminated(entrypointOf(config))],
     ...(config.StopSignal ? [[`app/${STOP_SIGNAL}`, `${signalForS6(config.StopSignal)}\n`] as const] : []),
     ...(health ? [[`app/${HEALTH}`, `${JSON.stringify(health)}\n`] as const] : []),
   ]);
@@ -51,6 +55,8 @@ export function recipeFor({ id, config }: FinishedImage, runtime: string, port: 
     'COPY --from=runtime /var/log/ /var/log/',
     'COPY app/ /',
     ...(port === undefined ? [] : [`ENV ROLLCALL_PORT=${port}`]),
+    // Encoded, because a Dockerfile interprets quotes, backslashes and dollar signs.
+    `LABEL ${ENTRYPOINT_LABEL}="${encodeURIComponent(JSON.stringify(entrypointOf(config)))}"`,
     // The container's own; the app gets the image's.
     'STOPSIGNAL SIGTERM',
     'HEALTHCHECK --interval=30s --timeout=4s --retries=2 CMD ["/opt/rollcall/healthcheck"]',
@@ -58,6 +64,10 @@ export function recipeFor({ id, config }: FinishedImage, runtime: string, port: 
     'CMD []',
   ];
   return { finishedId: id, dockerfile: `${dockerfile.join('\n')}\n`, files };
+}
+
+function nulTerminated(words: readonly string[]): string {
+  return words.map((word) => `${word}\0`).join('');
 }
 
 function healthOf({ Healthcheck, Shell }: ImageConfig): object | undefined {
