@@ -1,6 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as v from 'valibot';
 
+/** A resource limit of setrlimit(2); -1 is unlimited. */
+export interface Ulimit {
+  readonly soft: number;
+  readonly hard: number;
+}
+
 /** How the engine runs a container, as `docker run` has it. */
 export interface RunSettings {
   /** Path in the container -> the volume, as SOURCE:PATH:OPTIONS, or PATH alone for an anonymous one. */
@@ -14,6 +20,24 @@ export interface RunSettings {
   readonly labels?: Readonly<Record<string, string>>;
   /** Name of a file in /run/secrets -> a version that tells nothing of its text, which is only in the containers. */
   readonly secrets?: Readonly<Record<string, string>>;
+  /** Replaces the image's CMD. */
+  readonly command?: readonly string[];
+  /** Replaces the image's ENTRYPOINT and discards its CMD; empty for no entrypoint. */
+  readonly entrypoint?: string;
+  /** USER or USER:GROUP. */
+  readonly user?: string;
+  /** The size of /dev/shm in bytes. */
+  readonly shmSize?: number;
+  /** Host name -> its addresses in /etc/hosts. */
+  readonly hosts?: Readonly<Record<string, readonly string[]>>;
+  /** Path in the container -> mount options, which may be empty. */
+  readonly tmpfs?: Readonly<Record<string, string>>;
+  readonly readOnly?: true;
+  /** By name without CAP_, or ALL. */
+  readonly capabilities?: Readonly<Record<string, 'add' | 'drop'>>;
+  readonly ulimits?: Readonly<Record<string, Ulimit>>;
+  /** Only the user's. The default cap is not a setting, so containers without it do not count as outdated. */
+  readonly logOptions?: Readonly<Record<string, string>>;
 }
 
 const texts = v.record(v.string(), v.string());
@@ -27,6 +51,16 @@ export const runSettingsEntries = {
   networks: v.exactOptional(v.array(v.string())),
   labels: v.exactOptional(texts),
   secrets: v.exactOptional(texts),
+  command: v.exactOptional(v.array(v.string())),
+  entrypoint: v.exactOptional(v.string()),
+  user: v.exactOptional(v.string()),
+  shmSize: v.exactOptional(limit),
+  hosts: v.exactOptional(v.record(v.string(), v.array(v.string()))),
+  tmpfs: v.exactOptional(texts),
+  readOnly: v.exactOptional(v.literal(true)),
+  capabilities: v.exactOptional(v.record(v.string(), v.picklist(['add', 'drop']))),
+  ulimits: v.exactOptional(v.record(v.string(), v.object({ soft: v.number(), hard: v.number() }))),
+  logOptions: v.exactOptional(texts),
 };
 
 const RUN_SETTINGS: Readonly<Record<keyof RunSettings, string>> = {
@@ -36,6 +70,16 @@ const RUN_SETTINGS: Readonly<Record<keyof RunSettings, string>> = {
   networks: 'networks',
   labels: 'labels',
   secrets: 'secrets',
+  command: 'command',
+  entrypoint: 'entrypoint',
+  user: 'user',
+  shmSize: 'shared memory size',
+  hosts: 'hosts',
+  tmpfs: 'tmpfs mounts',
+  readOnly: 'read-only root',
+  capabilities: 'capabilities',
+  ulimits: 'ulimits',
+  logOptions: 'log options',
 };
 
 /** The names of the settings that differ, for a progress line. */

@@ -12,7 +12,9 @@ import type { Environment, FoundContainer, Spec } from './container.ts';
 /** Version -> text. */
 export type SecretTexts = ReadonlyMap<string, Buffer>;
 
-export const secretPath = (name: string) => `/run/secrets/${name}`;
+export const SECRETS_DIRECTORY = '/run/secrets';
+
+export const secretPath = (name: string) => `${SECRETS_DIRECTORY}/${name}`;
 
 /** What the command line gives. */
 export interface GivenSecrets {

@@ -26,6 +26,11 @@ export function nameOf({ usage }: Pick<Command, 'usage'>): string {
   return usage.split(' ')[0] ?? '';
 }
 
+/** The option that takes the words after `--`, if the command has one. */
+export function trailingOption({ options }: Pick<Command, 'options'>): string | undefined {
+  return Object.keys(options).find((name) => options[name]?.kind === 'trailing');
+}
+
 /** The names of the arguments in a command's usage. */
 export function argumentsOf({ usage }: Pick<Command, 'usage'>): string[] {
   return [...usage.matchAll(/[<[]([a-z-]+)(?:\.\.)?[>\]]/g)].map(([, name]) => name ?? '');

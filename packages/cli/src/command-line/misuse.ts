@@ -2,7 +2,7 @@
 import { commands } from '../commands/index.ts';
 import { CliError } from '../errors.ts';
 import { didYouMean } from './closest.ts';
-import { argumentsOf, type Command, nameOf } from './command.ts';
+import { argumentsOf, type Command, nameOf, trailingOption } from './command.ts';
 
 /** Commands of similar programs -> those of `rollcall`. */
 const SYNONYMS: ReadonlyMap<string, readonly string[]> = new Map([
@@ -49,12 +49,11 @@ export function unknownCommand(name: string): CliError | undefined {
 /**
  * An option that a command does not have.
  *
- * @param words those after the command's name
+ * @param words those between the command's name and `--`
  */
 export function unknownOption(words: readonly string[], command: Command): CliError | undefined {
   const known = optionsOf(command);
   for (const word of words) {
-    if (word === '--') return undefined;
     const [, dashes = '', name = ''] = /^(--?)([A-Za-z][^=\s]*)/.exec(word) ?? [];
     const isLong = dashes === '--' && !known.includes(name.replace(/^no-/, ''));
     // yargs would read several letters after one dash as so many options.
@@ -64,8 +63,18 @@ export function unknownOption(words: readonly string[], command: Command): CliEr
   return undefined;
 }
 
+/** @param words those after `--` */
+export function unexpectedTrailing(words: readonly string[], command: Command): CliError | undefined {
+  if (words.length === 0 || trailingOption(command) !== undefined) return undefined;
+  const problem = `\`${nameOf(command)}\` takes nothing after --, but got ${JSON.stringify(words.join(' '))}`;
+  return new CliError('USAGE', problem, {
+    advice: "To change a service's command, use `rollcall up --service NAME -- COMMAND`.",
+  });
+}
+
 function noSuchOption(written: string, name: string, command: Command): CliError {
-  const hint = didYouMean(name, optionsOf(command), '--');
+  const isTrailing = name === trailingOption(command);
+  const hint = isTrailing ? `; put the ${name} after --` : didYouMean(name, optionsOf(command), '--');
   return new CliError('USAGE', `\`${nameOf(command)}\` has no option ${written}${hint}`);
 }
 
@@ -83,10 +92,14 @@ export function misuse(message: string, words: readonly string[], command: Comma
   const option = /^\d+$/.test(first) ? 'nodes' : 'service';
   const hint = optionsOf(command).includes(option) ? `; did you mean --${option} ${first}?` : '';
   const problem = `\`${nameOf(command)}\` does not take ${JSON.stringify(first)}`;
-  return new CliError('USAGE', `${problem}${hint}`, { advice: 'Put quotes around a value with blanks.' });
+  const advice = [
+    'Put quotes around a value with blanks.',
+    ...(trailingOption(command) === undefined ? [] : ['A command for the app goes after --.']),
+  ];
+  return new CliError('USAGE', `${problem}${hint}`, { advice });
 }
 
 function optionsOf(command: Command): string[] {
-  const positional = argumentsOf(command);
-  return [...Object.keys(command.options).filter((name) => !positional.includes(name)), 'help', 'version'];
+  const unnamed = [...argumentsOf(command), trailingOption(command)];
+  return [...Object.keys(command.options).filter((name) => !unnamed.includes(name)), 'help', 'version'];
 }

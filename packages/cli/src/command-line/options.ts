@@ -3,8 +3,11 @@ import { CliError } from '../errors.ts';
 /** An option or an argument of a command: how it is written, and how its text is parsed. */
 export interface Option<Value> {
   readonly about: string;
-  /** `text` takes one value, `list` is repeated, `flag` takes none, `switch` neither, and is undone with `no-`. */
-  readonly kind: 'text' | 'list' | 'flag' | 'switch';
+  /**
+   * `text` takes one value, `list` is repeated, `flag` takes none, and `switch` is a flag that `no-` turns off.
+   * `trailing` has no name on the command line: it is everything after `--`.
+   */
+  readonly kind: 'text' | 'list' | 'flag' | 'switch' | 'trailing';
   readonly alias?: string;
   /** The default, in words for the help. */
   readonly otherwise?: string;
@@ -109,6 +112,16 @@ export function wholeNumber<Fallback = undefined>(
 
 export function flag(settings: About): Option<boolean> {
   return { ...settings, kind: 'flag', parse: (given) => given !== undefined };
+}
+
+/** A flag that is undefined when omitted, like the options with a value. */
+export function optionalFlag(settings: About): Option<true | undefined> {
+  return { ...settings, kind: 'flag', parse: (given) => given && true };
+}
+
+/** The words after `--`, exactly as given; undefined without any. */
+export function trailingWords(settings: About): Option<readonly string[] | undefined> {
+  return { ...settings, kind: 'trailing', parse: (given) => given };
 }
 
 /** True for `--NAME`, false for `--no-NAME`, undefined without either. */

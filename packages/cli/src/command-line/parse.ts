@@ -3,9 +3,9 @@ import { commands, findCommand } from '../commands/index.ts';
 import type { Host } from '../host.ts';
 import { asTyped, COMMAND } from '../terminal/text.ts';
 import { VERSION } from '../version.ts';
-import { argumentsOf, type Command } from './command.ts';
+import { argumentsOf, type Command, trailingOption } from './command.ts';
 import { completeNames } from './complete.ts';
-import { misuse, unknownCommand, unknownOption } from './misuse.ts';
+import { misuse, unexpectedTrailing, unknownCommand, unknownOption } from './misuse.ts';
 import type { Option } from './options.ts';
 
 export interface ParsedCommand {
@@ -26,15 +26,18 @@ type Defaults = (onCompleted: (error: Error | null, usual: string[] | undefined)
  * @throws CliError `USAGE`
  */
 export async function parseCommandLine(
-  words: readonly string[],
+  line: readonly string[],
   host: Host,
 ): Promise<ParsedCommand | undefined> {
   let parsed: ParsedCommand | undefined;
   let failure: Error | undefined;
+  const { words, trailing } = splitAtDashes(line);
   const [first = '', ...rest] = words;
   const named = findCommand(first);
   if (first !== '' && !first.startsWith('-')) {
-    const unknown = named ? unknownOption(rest, named) : unknownCommand(first);
+    const unknown = named
+      ? (unknownOption(rest, named) ?? unexpectedTrailing(trailing, named))
+      : unknownCommand(first);
     if (unknown) throw unknown;
   }
   const names = await completeNames(words, host);
@@ -73,23 +76,38 @@ export async function parseCommandLine(
       command.about,
       (sub) => describeCommand(sub, command),
       (raw) => {
-        parsed = { command, values: valuesOf(command, raw) };
+        parsed = { command, values: valuesOf(command, raw, trailing) };
       },
     );
   }
-  await parser.parseAsync(words, {}, (_error, _raw, output) => {
+  await parser.parseAsync(words.flatMap(withEmptyValue), {}, (_error, _raw, output) => {
     if (output && !failure) host.stdout.write(`${output}\n`);
   });
   if (failure) throw failure;
   return parsed;
 }
 
+/** yargs would silently drop the words after `--`. */
+function splitAtDashes(line: readonly string[]): { words: readonly string[]; trailing: readonly string[] } {
+  const at = line.indexOf('--');
+  if (at < 0 || !findCommand(line[0])) return { words: line, trailing: [] };
+  return { words: line.slice(0, at), trailing: line.slice(at + 1) };
+}
+
+/** The shell turns `--entrypoint=""` into `--entrypoint=`, which yargs takes for an option without a value. */
+function withEmptyValue(word: string): string[] {
+  return word === '--entrypoint=' ? ['--entrypoint', ''] : [word];
+}
+
 function describeCommand(parser: Argv, { usage, about, more, options, examples }: Command): Argv {
-  parser.usage([`${COMMAND} ${usage}`, about, ...(more ? [asTyped(more)] : [])].join('\n\n'));
+  const trailing = trailingOption({ options });
+  const synopsis = `${COMMAND} ${usage}${trailing ? ` [-- ${trailing}..]` : ''}`;
+  const afterDashes = trailing ? [`After --: ${options[trailing]?.about}.`] : [];
+  parser.usage([synopsis, about, ...(more ? [asTyped(more)] : []), ...afterDashes].join('\n\n'));
   const positional = argumentsOf({ usage });
   for (const [name, option] of Object.entries(options)) {
     if (positional.includes(name)) parser.positional(name, { describe: option.about, type: 'string' });
-    else parser.option(name, settingsOf(option));
+    else if (name !== trailing) parser.option(name, settingsOf(option));
   }
   for (const [line, what] of examples) parser.example(line.replace(/^rollcall /, `${COMMAND} `), what);
   return parser;
@@ -105,10 +123,16 @@ function settingsOf({ kind, about, alias, otherwise }: Option<unknown>) {
   };
 }
 
-function valuesOf(command: Command, raw: Readonly<Record<string, unknown>>): Record<string, unknown> {
+function valuesOf(
+  command: Command,
+  raw: Readonly<Record<string, unknown>>,
+  trailing: readonly string[],
+): Record<string, unknown> {
   const positional = argumentsOf(command);
   return Object.fromEntries(
     Object.entries(command.options).map(([key, option]) => {
+      if (option.kind === 'trailing')
+        return [key, option.parse(trailing.length > 0 ? trailing : undefined, '--')];
       const name = positional.includes(key) ? key.toUpperCase() : `--${key}`;
       const value = raw[key];
       const isGiven = value !== undefined && (value !== false || option.kind === 'switch');

@@ -2,7 +2,9 @@
 import { homedir } from 'node:os';
 import { posix, resolve } from 'node:path';
 import { CliError } from '../errors.ts';
+import { containerOptions } from './container-options.ts';
 import { list, type Option, pairs, repeated, type ValuesOf, word } from './options.ts';
+import { parseBytes } from './parse-bytes.ts';
 
 /** Of `docker run --volume`. */
 const VOLUME_OPTIONS =
@@ -36,9 +38,8 @@ const LEAST_MEMORY = 6 * 1024 ** 2;
 
 /** Bytes, from a number with Docker's units; 0 for no limit. */
 export function parseMemory(text: string): number | undefined {
-  const [, number, unit = 'b'] = /^(\d{1,15}(?:\.\d+)?) ?(?:([kmgt])(?:i?b)?|b)?$/i.exec(text) ?? [];
-  const bytes = Math.floor(Number(number) * 1024 ** 'bkmgt'.indexOf(unit.toLowerCase()));
-  return bytes === 0 || bytes >= LEAST_MEMORY ? bytes : undefined;
+  const bytes = parseBytes(text);
+  return bytes && bytes < LEAST_MEMORY ? undefined : bytes;
 }
 
 export interface SecretFile {
@@ -122,6 +123,7 @@ export const runOptions = {
     }),
   ),
   'secret-rm': removed('Secret to take off, NAME; repeat it'),
+  ...containerOptions,
 };
 
 export type RunOptions = Partial<ValuesOf<typeof runOptions>>;

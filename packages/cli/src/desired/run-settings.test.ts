@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import type { RunSettings } from '../cluster/run-settings.ts';
+import type { RunOptions } from '../command-line/run-options.ts';
 import { changedRunSettings } from './run-settings.ts';
 
 const before: RunSettings = {
@@ -31,4 +32,23 @@ it('each can be taken off again', () => {
   };
   expect(changedRunSettings(off, undefined, before)).toEqual({});
   expect(() => changedRunSettings({ network: ['a'], 'network-rm': ['a'] }, undefined)).toThrow('both set');
+});
+
+it('a capability moves between added and dropped, and a host gets exactly the given addresses', () => {
+  const current: RunSettings = { capabilities: { ALL: 'drop', KILL: 'drop' }, hosts: { db: ['10.0.0.1'] } };
+  const options = { 'cap-add': ['KILL'], 'add-host': [['db', '10.0.0.2'] as const] };
+  expect(changedRunSettings(options, undefined, current)).toEqual({
+    capabilities: { ALL: 'drop', KILL: 'add' },
+    hosts: { db: ['10.0.0.2'] },
+  });
+});
+
+it.each<[RunOptions, string]>([
+  [{ user: 'app', 'user-rm': true }, 'both set and unset'],
+  [{ command: ['sh'], 'command-rm': true }, 'both set and unset'],
+  [{ 'cap-add': ['KILL'], 'cap-drop': ['KILL'] }, 'both added and dropped'],
+  [{ tmpfs: [['/data', '']] }, 'both a volume and a tmpfs'],
+  [{ tmpfs: [['/run/secrets', '']] }, 'would hide'],
+])('rejects %j', (options, message) => {
+  expect(() => changedRunSettings(options, undefined, before)).toThrow(message);
 });

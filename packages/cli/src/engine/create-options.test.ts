@@ -2,9 +2,11 @@ import { expect, it } from 'vitest';
 import type { Published } from '../cluster/container.ts';
 import { createOptions, stopSeconds } from './create-options.ts';
 
+const defaults = { image: {}, log: { Type: 'json-file' }, writableDirectories: ['/run', '/nodes'] };
+
 function hostConfig(published: Published) {
   const spec = { image: 'x', env: {}, published };
-  return createOptions('rollcall', { node: 'ha', role: 'balancer', spec, imageId: 'i' }).HostConfig;
+  return createOptions('rollcall', { node: 'ha', role: 'balancer', spec, imageId: 'i' }, defaults).HostConfig;
 }
 
 it('publishes the stats page at its own address, or where it has none, as in older labels, with the rest', () => {
@@ -33,7 +35,11 @@ it.each([
 it('a balancer with HTTPS has its port, and the volume of the cluster', () => {
   const published = { bind: '0.0.0.0', http: 80, https: 8443, stats: 1936 };
   const spec = { image: 'x', env: {}, published };
-  const { Env, HostConfig } = createOptions('blue', { node: 'ha', role: 'balancer', spec, imageId: 'i' });
+  const { Env, HostConfig } = createOptions(
+    'blue',
+    { node: 'ha', role: 'balancer', spec, imageId: 'i' },
+    defaults,
+  );
   expect(Env).toEqual(['ROLLCALL_HTTPS=on', 'ROLLCALL_HTTPS_PORT=8443']);
   expect(HostConfig.PortBindings['443/tcp']).toEqual([{ HostIp: '0.0.0.0', HostPort: '8443' }]);
   expect(HostConfig.PortBindings).not.toHaveProperty('443/udp');
@@ -43,6 +49,25 @@ it('a balancer with HTTPS has its port, and the volume of the cluster', () => {
 it('HTTP/3 has the same port by UDP', () => {
   const published = { bind: '0.0.0.0', http: 80, https: 443, stats: 1936 };
   const spec = { image: 'x', env: { ROLLCALL_QUIC: 'on' }, published };
-  const { HostConfig } = createOptions('blue', { node: 'ha', role: 'balancer', spec, imageId: 'i' });
+  const { HostConfig } = createOptions(
+    'blue',
+    { node: 'ha', role: 'balancer', spec, imageId: 'i' },
+    defaults,
+  );
   expect(HostConfig.PortBindings['443/udp']).toEqual([{ HostIp: '0.0.0.0', HostPort: '443' }]);
+});
+
+it('a read-only root keeps inherited volumes and gets no tmpfs over a volume', () => {
+  const spec = {
+    image: 'x',
+    env: {},
+    readOnly: true as const,
+    volumes: { '/data': '/data', '/nodes': 'n:/nodes' },
+  };
+  const inheritedVolumes = { '/data': 'abc:/data' };
+  const node = { node: 's1', role: 'backend' as const, spec, imageId: 'i', inheritedVolumes };
+  const { Volumes, HostConfig } = createOptions('blue', node, defaults);
+  expect(Volumes).toEqual({ '/etc/rollcall': {} });
+  expect(HostConfig.Binds).toEqual(['abc:/data', 'n:/nodes']);
+  expect(HostConfig.Tmpfs).toEqual({ '/run': 'mode=1777' });
 });

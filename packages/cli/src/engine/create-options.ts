@@ -9,8 +9,13 @@ import {
 } from '../cluster/container.ts';
 import { labelsOf } from '../cluster/labels.ts';
 import { balancerName } from '../cluster/names.ts';
-import { targetOf } from '../command-line/run-options.ts';
+import type { RunSettings } from '../cluster/run-settings.ts';
 import { DNS_PORT } from '../ports/balancer-ports.ts';
+import { entrypointOf } from '../wrap/image.ts';
+import { appCmd, commandVariables } from './app-command.ts';
+import type { ContainerDefaults } from './container-defaults.ts';
+import { logConfig } from './log-config.ts';
+import { mounts } from './mounts.ts';
 
 /** For the end of the container itself, in seconds. */
 const STOP_RESERVE_SECONDS = 1;
@@ -20,8 +25,12 @@ const HTTPS_PORT = '443/tcp';
 const HTTP3_PORT = '443/udp';
 const STATS_PORT = '1936/tcp';
 
-/** The Engine API's options for a container of a cluster, without its image. */
-export function createOptions(cluster: string, container: DesiredContainer) {
+/**
+ * The Engine API's options for a container of a cluster, without its image.
+ *
+ * @throws CliError `IMAGE_UNFIT`
+ */
+export function createOptions(cluster: string, container: DesiredContainer, defaults: ContainerDefaults) {
   const { node, spec } = container;
   const { env, published } = spec;
   const ports = portBindings(published, env, node === balancerName(0));
@@ -29,25 +38,34 @@ export function createOptions(cluster: string, container: DesiredContainer) {
     ...Object.values({ ...spec.volumes, ...container.inheritedVolumes }),
     ...certificatesOf(cluster, published),
   ];
-  const anonymous = volumes.filter((volume) => targetOf(volume) === volume);
+  const { Volumes, Binds, Tmpfs } = mounts(volumes, spec, defaults.writableDirectories);
+  const hasApp = container.role === 'backend' && !spec.app;
+  const variables = {
+    ...env,
+    ...serviceVariables(spec),
+    ...httpsVariables(published),
+    ...(hasApp && commandVariables(spec, defaults.image)),
+  };
   // The names that nodes join through when ROLLCALL_JOIN is not set.
   const Aliases = [...settings.join.fallback, node];
   return {
     name: containerName(cluster, node),
-    Env: Object.entries({ ...env, ...serviceVariables(spec), ...httpsVariables(published) }).map(
-      ([name, value]) => `${name}=${value}`,
-    ),
+    Env: Object.entries(variables).map(([name, value]) => `${name}=${value}`),
+    // An explicit entrypoint keeps the container from inheriting the CMD, which would run instead of the node.
+    ...(hasApp && appCmd(defaults.image) && { Entrypoint: entrypointOf(defaults.image) }),
+    ...(spec.user !== undefined && { User: spec.user }),
     Labels: { ...spec.labels, ...labelsOf(cluster, container) },
-    Volumes: Object.fromEntries(anonymous.map((path) => [path, {}])),
+    Volumes,
     StopTimeout: stopSeconds(env),
     ExposedPorts: Object.fromEntries(Object.keys(ports).map((port) => [port, {}])),
     HostConfig: {
       NetworkMode: spec.app ? `container:${spec.app.name}` : cluster,
       PortBindings: ports,
       RestartPolicy: { Name: 'unless-stopped' },
-      Binds: volumes.filter((volume) => !anonymous.includes(volume)),
-      ...(spec.memory !== undefined && { Memory: spec.memory }),
-      ...(spec.cpus !== undefined && { NanoCpus: Math.round(spec.cpus * 1e9) }),
+      Binds,
+      Tmpfs,
+      LogConfig: logConfig(defaults.log, spec.logOptions),
+      ...hostSettings(spec),
       // HAProxy does not run as root and listens on port 80. Docker allows that by itself, Podman does not.
       ...(container.role === 'balancer' && { Sysctls: { 'net.ipv4.ip_unprivileged_port_start': '0' } }),
     },
@@ -55,6 +73,26 @@ export function createOptions(cluster: string, container: DesiredContainer) {
     ...(!spec.app && {
       Hostname: node,
       NetworkingConfig: { EndpointsConfig: { [cluster]: { Aliases } } },
+    }),
+  };
+}
+
+function hostSettings({ memory, cpus, shmSize, readOnly, hosts, capabilities, ulimits }: RunSettings) {
+  const capabilitiesTo = (change: 'add' | 'drop') =>
+    Object.keys(capabilities ?? {}).filter((name) => capabilities?.[name] === change);
+  return {
+    ...(memory !== undefined && { Memory: memory }),
+    ...(cpus !== undefined && { NanoCpus: Math.round(cpus * 1e9) }),
+    ...(shmSize !== undefined && { ShmSize: shmSize }),
+    ...(readOnly && { ReadonlyRootfs: true }),
+    ...(hosts && {
+      ExtraHosts: Object.entries(hosts).flatMap(([host, addresses]) =>
+        addresses.map((address) => `${host}:${address}`),
+      ),
+    }),
+    ...(capabilities && { CapAdd: capabilitiesTo('add'), CapDrop: capabilitiesTo('drop') }),
+    ...(ulimits && {
+      Ulimits: Object.entries(ulimits).map(([Name, { soft, hard }]) => ({ Name, Soft: soft, Hard: hard })),
     }),
   };
 }

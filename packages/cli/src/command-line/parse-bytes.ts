@@ -1,0 +1,6 @@
+/** Bytes, from a number with Docker's binary units, such as 512m or 1.5GiB; undefined for any other text. */
+export function parseBytes(text: string): number | undefined {
+  const [, number, unit = 'b'] = /^(\d{1,15}(?:\.\d+)?) ?(?:([kmgt])(?:i?b)?|b)?$/i.exec(text) ?? [];
+  const bytes = Math.floor(Number(number) * 1024 ** 'bkmgt'.indexOf(unit.toLowerCase()));
+  return Number.isSafeInteger(bytes) ? bytes : undefined;
+}

@@ -1,0 +1,74 @@
+/**
+ * Turns a command and an entrypoint into a node's variables. The container's own ENTRYPOINT and CMD cannot carry them:
+ * the first is Rollcall's init, and the second would run instead of the node.
+ */
+import type { Environment, Spec } from '../cluster/container.ts';
+import { CliError } from '../errors.ts';
+import { entrypointOf, type ImageConfig, originalEntrypoint } from '../wrap/image.ts';
+
+const COMMAND = 'ROLLCALL_COMMAND';
+const INIT = ['/init', '/opt/rollcall/init'];
+const WRAPPED_LABEL = 'rollcall.wrapped';
+
+type CommandSpec = Pick<Spec, 'env' | 'command' | 'entrypoint'>;
+
+/** @throws CliError `USAGE` if a service would have two commands, or none */
+export function requireOneCommand({ env, command, entrypoint }: CommandSpec): void {
+  const hasVariable = Boolean(env[COMMAND]?.trim());
+  if (command && hasVariable) {
+    throw new CliError('USAGE', `the service would have two commands: the one after -- and ${COMMAND}`, {
+      advice: `Remove one of them, with --env-rm ${COMMAND} or --command-rm.`,
+    });
+  }
+  if (entrypoint === '' && !command && !hasVariable) {
+    throw new CliError(
+      'USAGE',
+      '--entrypoint "" needs a command, because it also discards the image\'s CMD',
+      {
+        advice: 'Add the command after --, or use --entrypoint-rm.',
+      },
+    );
+  }
+}
+
+/** The CMD of an image that is built on a node image. It is meant for the app, unless it starts the node itself. */
+export function appCmd(image: ImageConfig): readonly string[] | undefined {
+  const entrypoint = entrypointOf(image);
+  const words = image.Cmd ?? [];
+  const isInit = entrypoint.length === 1 && INIT.includes(entrypoint.join());
+  const startsNode = words.flatMap((word) => word.split(/[\s;&]+/)).some((word) => INIT.includes(word));
+  return isInit && words.length > 0 && !startsNode ? words : undefined;
+}
+
+/**
+ * The variables that make a node start its app as `docker run` would with the spec's command and entrypoint.
+ *
+ * @throws CliError `IMAGE_UNFIT` if the command needs an ENTRYPOINT that the image does not record
+ */
+export function commandVariables(spec: CommandSpec & Pick<Spec, 'image'>, image: ImageConfig): Environment {
+  const { entrypoint, env } = spec;
+  const original = originalEntrypoint(image);
+  const line = env[COMMAND]?.trim() ? env[COMMAND] : undefined;
+  if (entrypoint !== undefined) {
+    const words = [...(entrypoint === '' ? [] : [entrypoint]), ...(spec.command ?? [])];
+    return {
+      [COMMAND]: [...words.map(quote), ...(line ? [line] : [])].join(' '),
+      ...(original?.length && { ROLLCALL_ENTRYPOINT: 'off' }),
+    };
+  }
+  const command = spec.command ?? (line ? undefined : appCmd(image));
+  if (!command) return {};
+  if (!original && image.Labels?.[WRAPPED_LABEL] !== undefined) {
+    const problem = `the image "${spec.image}" was wrapped by an earlier version, which did not record its ENTRYPOINT`;
+    throw new CliError('IMAGE_UNFIT', problem, {
+      advice:
+        'Use the original image, or specify the entrypoint: --entrypoint PROGRAM, or --entrypoint "" for none.',
+    });
+  }
+  return { [COMMAND]: [...(original ?? []), ...command].map(quote).join(' ') };
+}
+
+/** For images/runtime/build/in-container.c, which splits a command line as xargs does. */
+function quote(word: string): string {
+  return word === '' ? "''" : word.replace(/[\s'"\\]/g, '\\$&');
+}
