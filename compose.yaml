@@ -9,6 +9,10 @@ x-node: &node
     ROLLCALL_DRAIN_SECONDS: 5
   # The drain and 5 s more: raise both together.
   stop_grace_period: 10s
+  # Docker does not cap logs by default. Remove this to use the daemon's own log driver, such as journald.
+  logging:
+    driver: json-file
+    options: { max-size: 10m, max-file: "3" }
   # The name that nodes join through. A node's own name is its container's id, which is what lets it be scaled.
   networks:
     default:

@@ -14,6 +14,10 @@ x-node: &node
     start_period: 60s
     timeout: 10s
     retries: 6
+  # Docker does not cap logs by default. Remove this to use the daemon's own log driver, such as journald.
+  logging:
+    driver: json-file
+    options: { max-size: 10m, max-file: "3" }
   # The name that nodes join through. A node's own name is its container's id, which is what lets it be scaled.
   networks:
     default:
