@@ -128,6 +128,7 @@ export const up = defineCommand({
       'rollcall up --service jobs --image my-worker -e ROLLCALL_PORT=none',
       'a queue worker, which takes no requests',
     ],
+    ['rollcall up --image my-app:3 -- gunicorn app:app', "with a command that replaces the image's CMD"],
     [
       'rollcall up --service shop --image my-shop:1 --route shop.example.com',
       'a second service, by its host',

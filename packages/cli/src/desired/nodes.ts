@@ -2,6 +2,7 @@ import { type Environment, type FoundContainer, isPlaceholder, type Spec } from 
 import { currentPrefix, newestNode, nodesOf, servicesOf, slotsOf } from '../cluster/nodes.ts';
 import { DEFAULT_SERVICE, NO_PORT_WORD } from '../cluster/service-variables.ts';
 import { type RunOptions, runOptionsIn } from '../command-line/run-options.ts';
+import { requireOneCommand } from '../engine/app-command.ts';
 import { CliError } from '../errors.ts';
 import type { DesiredNodes } from '../reconcile/plan.ts';
 import { changedEnvironment } from './environment.ts';
@@ -55,6 +56,7 @@ export function desiredNodes(
   const env = isChanged ? changedEnvironment({ set, unset }, original?.env) : (before?.env ?? {});
   const isRunChanged = Object.values(runOptionsIn(options)).some((value) => value !== undefined);
   const run = changedRunSettings(options, options.secrets, isRunChanged ? original : before);
+  requireOneCommand({ env, ...run });
   const isWorker = env['ROLLCALL_PORT'] === NO_PORT_WORD;
   if (isWorker && options.routes) {
     throw new CliError(

@@ -1,8 +1,18 @@
+import { posix } from 'node:path';
 import type { Readable } from 'node:stream';
-import { archiveOf, type Docker, type DockerVariables, entriesOf, execIn, linesOf } from '@rollcall/docker';
+import {
+  archiveOf,
+  type Docker,
+  type DockerVariables,
+  entriesOf,
+  execIn,
+  linesOf,
+  statusOf,
+} from '@rollcall/docker';
 import type Dockerode from 'dockerode';
 import type { ContainerState, DesiredContainer } from '../cluster/container.ts';
 import { variablesOf } from '../wrap/image.ts';
+import { type ContainerDefaults, readContainerDefaults } from './container-defaults.ts';
 import { createOptions } from './create-options.ts';
 import { DockerImageStore } from './docker-image-store.ts';
 import type {
@@ -23,6 +33,8 @@ import { stdoutLines } from './stdout-lines.ts';
 /** A Docker engine, or one that speaks its API. */
 export class DockerEngine extends DockerImageStore implements Engine {
   readonly variables: DockerVariables;
+  /** By image ID. */
+  readonly #defaults = new Map<string, Promise<ContainerDefaults>>();
 
   constructor(docker: Docker, host: string, variables: DockerVariables = { DOCKER_HOST: host }) {
     super(docker, host);
@@ -121,7 +133,10 @@ export class DockerEngine extends DockerImageStore implements Engine {
 
   async create(cluster: string, container: DesiredContainer): Promise<string> {
     const Image = await this.referenceFor(cluster, container);
-    const options = { ...createOptions(cluster, container), Image };
+    const reading = this.#defaults.get(container.imageId) ?? readContainerDefaults(this.docker, Image);
+    this.#defaults.set(container.imageId, reading);
+    const defaults = await this.ask(`make a container of the image ${container.spec.image}`, reading);
+    const options = { ...createOptions(cluster, container, defaults), Image };
     const created = this.docker.createContainer(options);
     const { id } = await this.ask(`make the container ${options.name}`, created);
     return id;
@@ -129,8 +144,16 @@ export class DockerEngine extends DockerImageStore implements Engine {
 
   async putFile(id: string, file: FileForContainer): Promise<void> {
     const { path, content, mode, owner } = file;
-    const archive = archiveOf({ [path]: { content, mode, uid: owner, gid: owner } });
-    const put = this.docker.getContainer(id).putArchive(archive, { path: '/' });
+    const putInto = (directory: string) => {
+      const archive = archiveOf({
+        [posix.relative(directory, path)]: { content, mode, uid: owner, gid: owner },
+      });
+      return this.docker.getContainer(id).putArchive(archive, { path: directory });
+    };
+    // With a read-only root, Docker only extracts into a volume. Extracting at / creates a missing directory.
+    const put = putInto(posix.dirname(path)).catch((error: unknown) =>
+      statusOf(error) === 404 ? putInto('/') : Promise.reject(error),
+    );
     await this.ask(`put ${path} into a container`, put);
   }
 
