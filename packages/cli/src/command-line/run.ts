@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ClusterLock } from '../cluster/lock.ts';
 import { CliError } from '../errors.ts';
 import type { Host } from '../host.ts';
+import { tidyImages } from '../retention/tidy-images.ts';
 import { type Command, nameOf } from './command.ts';
 import { DEFAULT_CLUSTER } from './common-options.ts';
 import type { ParsedCommand } from './parse.ts';
@@ -14,7 +15,7 @@ const SETTLE_MS = 10_000;
 
 /**
  * Runs a command until it ends or is interrupted. A command that changes a cluster locks it as soon as it is connected
- * to the engine.
+ * to the engine, and cleans up the cluster's images at its end.
  *
  * @throws CliError also `INTERRUPTED`
  */
@@ -26,10 +27,12 @@ export async function runCommand({ command, values }: ParsedCommand, host: Host)
   const lost = new AbortController();
   const signal = AbortSignal.any([host.signal, lost.signal]);
   let lock: ClusterLock | undefined;
+  let tidy: (() => Promise<void>) | undefined;
   const said = typeof values['cluster'] === 'string' ? values['cluster'] : DEFAULT_CLUSTER;
   const connect = async (cluster = said) => {
     const engine = await host.connect();
     lock = await ClusterLock.take(engine, cluster, { command: nameOf(command), stderr: host.stderr, signal });
+    tidy = () => tidyImages(engine, cluster, host.stderr);
     const { lost: taken } = lock;
     taken.addEventListener('abort', () => lost.abort(taken.reason), { once: true });
     return engine;
@@ -40,7 +43,12 @@ export async function runCommand({ command, values }: ParsedCommand, host: Host)
   } finally {
     const settled = running.catch(() => undefined);
     await Promise.race([settled, sleep(SETTLE_MS, undefined, { ref: false })]);
-    await lock?.release();
+    try {
+      // An interrupted command may still be creating containers, or have lost the lock.
+      if (!signal.aborted) await tidy?.();
+    } finally {
+      await lock?.release();
+    }
   }
 }
 

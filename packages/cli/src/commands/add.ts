@@ -27,6 +27,7 @@ import { remove } from '../reconcile/lifecycle.ts';
 import type { Step } from '../reconcile/plan.ts';
 import { apply, requireFreeNames } from '../reconcile/reconcile.ts';
 import { sidecarsOf } from '../reconcile/sidecars.ts';
+import { withEqualImage } from '../retention/equal-images.ts';
 import { paintFor } from '../terminal/text.ts';
 
 const SIDECAR_IMAGE = 'rollcall/sidecar';
@@ -152,7 +153,8 @@ async function isAsDesired(
   desired: DesiredContainer,
   { engine, containers }: Cluster,
 ): Promise<boolean> {
-  if (!isLive(old) || differences(old, desired).length > 0) return false;
+  if (!isLive(old)) return false;
+  if (differences(await withEqualImage(old, desired.imageId, engine), desired).length > 0) return false;
   const own = await readStatuses(engine, [old]);
   return notReady([old], await readBalancers(engine, containers), own).length === 0;
 }

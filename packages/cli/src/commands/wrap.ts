@@ -6,11 +6,11 @@ import type { AppPort } from '../wrap/recipe.ts';
 
 export const wrap = defineCommand({
   usage: 'wrap <image>',
-  about: 'make an image whose containers are nodes of a finished one',
+  about: 'add the Rollcall runtime to an existing image',
   more:
-    'The new image has all that the old one has, and the runtime beside it. Its app is started as the old one says: by its ' +
-    'ENTRYPOINT, CMD, USER and WORKDIR, with its STOPSIGNAL, and is ready when its port answers and its HEALTHCHECK passes. ' +
-    '`up --image` and `deploy` do this by themselves.',
+    "The new image is the original plus the runtime. The app runs with the original's ENTRYPOINT, CMD, USER, WORKDIR and " +
+    'STOPSIGNAL, and is ready when its port accepts connections and its HEALTHCHECK passes. `up --image` and `deploy` ' +
+    'wrap images automatically. An image of yours that has the default name is never overwritten.',
   options: {
     image: required(image({ about: 'The image, which the engine must have' })),
     tag: image({ about: 'Name of the new image', otherwise: 'that of the old one, with `node` in its tag' }),

@@ -1,20 +1,33 @@
 import { archiveOf, type Docker, progressError, pullImage, statusOf } from '@rollcall/docker';
-import type Dockerode from 'dockerode';
 import type { DesiredContainer, Environment } from '../cluster/container.ts';
+import { LOCK_LABEL } from '../cluster/lock.ts';
 import { CliError } from '../errors.ts';
-import { buildFrom, hasScandir } from '../wrap/docker-images.ts';
+import { keptName } from '../retention/kept-name.ts';
+import { buildFrom, containerHasScandir, hasScandir } from '../wrap/docker-images.ts';
 import { type FinishedImage, variablesOf } from '../wrap/image.ts';
 import type { Recipe } from '../wrap/recipe.ts';
+import { createOptions } from './create-options.ts';
 import { engineError } from './engine-error.ts';
+import {
+  contentDigest,
+  hasManifestOf,
+  type InspectedContainer,
+  type InspectedImage,
+} from './image-content.ts';
 import { hasRuntime } from './image-runtime.ts';
-import type { EngineImage, ImageStore } from './image-store.ts';
+import type { ImageContent, ImageStore, ListedImage } from './image-store.ts';
+import { recoverImage } from './recover-image.ts';
 
 const EMPTY_IMAGE = 'rollcall/empty';
+/** How older engines list a dangling image. */
+const NO_NAME = '<none>:<none>';
 
 /** The images of a Docker engine, or of one that speaks its API. */
 export class DockerImageStore implements ImageStore {
   readonly host: string;
   protected readonly docker: Docker;
+  /** The IDs of substitutes for deleted images, by their kept names: containers are created concurrently. */
+  readonly #substitutes = new Map<string, Promise<string>>();
 
   constructor(docker: Docker, host: string) {
     this.docker = docker;
@@ -31,10 +44,46 @@ export class DockerImageStore implements ImageStore {
 
   async hasRuntime(image: string): Promise<boolean> {
     const found = await this.#image(image);
-    if (found === undefined || !hasRuntime(found.Config)) return false;
+    if (found === undefined) return await this.#hadRuntime(image);
+    if (!hasRuntime(found.Config)) return false;
     // Others call their first process /init, too.
     if (hasRuntime({ ...found.Config, Entrypoint: null })) return true;
     return await this.ask(`look into the image ${image}`, hasScandir(this.docker, found.Id));
+  }
+
+  async #hadRuntime(imageId: string): Promise<boolean> {
+    const container = await this.#containerOf(imageId);
+    if (!container) return false;
+    return await this.ask(
+      'look into a container',
+      containerHasScandir(this.docker.getContainer(container.Id)),
+    );
+  }
+
+  async imageContent(name: string): Promise<ImageContent | undefined> {
+    const found = await this.#image(name);
+    return found && { digest: contentDigest(found), architecture: found.Architecture };
+  }
+
+  async imageHistory(name: string): Promise<string[]> {
+    const reading: Promise<{ CreatedBy: string }[]> = this.docker.getImage(name).history();
+    const steps = await this.ask(`read the history of the image ${name}`, reading, [404]);
+    return (steps ?? []).map(({ CreatedBy }) => CreatedBy);
+  }
+
+  async architecture(): Promise<string> {
+    return (await this.ask('report its version', this.docker.version())).Arch;
+  }
+
+  async runsImage(containerId: string, image: string): Promise<boolean> {
+    const [container, wanted] = await Promise.all([this.#container(containerId), this.#image(image)]);
+    if (!container || !wanted) return false;
+    if (hasManifestOf(wanted, container)) return true;
+    return (await this.imageContent(container.Image))?.digest === contentDigest(wanted);
+  }
+
+  async keepImage(cluster: string, container: DesiredContainer): Promise<void> {
+    await this.referenceFor(cluster, container);
   }
 
   async finishedImage(name: string): Promise<FinishedImage | undefined> {
@@ -50,12 +99,15 @@ export class DockerImageStore implements ImageStore {
   }
 
   async tagImage(image: string, name: string): Promise<void> {
-    const [repo = name, tag = 'latest'] = name.split(':');
-    await this.ask(`name the image ${name}`, this.docker.getImage(image).tag({ repo, tag }));
+    await this.ask(`name the image ${name}`, this.docker.getImage(image).tag(splitName(name)));
   }
 
   async removeImage(name: string): Promise<void> {
     await this.ask(`remove the image ${name}`, this.docker.getImage(name).remove(), [404]);
+  }
+
+  async removeUnusedImage(name: string): Promise<void> {
+    await this.ask(`remove the image ${name}`, this.docker.getImage(name).remove(), [404, 409]);
   }
 
   async buildCarried(folder: string, image: string, onStep: (line: string) => void): Promise<void> {
@@ -68,9 +120,14 @@ export class DockerImageStore implements ImageStore {
     });
   }
 
-  async images(): Promise<EngineImage[]> {
+  async images(): Promise<ListedImage[]> {
     const all = await this.ask('list its images', this.docker.listImages());
-    return all.map(({ Id, RepoTags, Labels }) => ({ id: Id, names: RepoTags ?? [], labels: Labels ?? {} }));
+    return all.map(({ Id, RepoTags, Labels, Created }) => ({
+      id: Id,
+      names: (RepoTags ?? []).filter((name) => name !== NO_NAME),
+      labels: Labels ?? {},
+      createdAt: new Date(Created * 1000),
+    }));
   }
 
   async saveImages(names: readonly string[]): Promise<NodeJS.ReadableStream> {
@@ -88,10 +145,39 @@ export class DockerImageStore implements ImageStore {
     return await this.ask(`build the image ${tag}`, buildFrom(this.docker, tag, recipe, labels));
   }
 
-  /** The reference that a new container of a cluster is created from. */
-  protected async referenceFor(_cluster: string, { imageId, spec }: DesiredContainer): Promise<string> {
+  /** The reference that a new container of a cluster is created from. It keeps the image, as `keepImage` describes. */
+  protected async referenceFor(cluster: string, container: DesiredContainer): Promise<string> {
+    const { imageId, spec } = container;
+    const kept = keptName(cluster, imageId);
+    const image = await this.#image(imageId);
+    if (!image) {
+      const substitute = this.#substitutes.get(kept) ?? this.#substitute(cluster, container);
+      this.#substitutes.set(kept, substitute);
+      return await substitute;
+    }
+    // An untagged image has no tag that could move, and would be deleted with this one.
+    if (image.RepoTags?.length && !image.RepoTags.includes(kept)) await this.tagImage(imageId, kept);
     // Lists of containers show the name, if the image was given by it.
     return (await this.imageId(spec.image)) === imageId ? spec.image : imageId;
+  }
+
+  /** @returns the ID of an image that is kept in place of a deleted one */
+  async #substitute(cluster: string, desired: DesiredContainer): Promise<string> {
+    const { imageId, spec } = desired;
+    const kept = keptName(cluster, imageId);
+    const container = (await this.imageId(kept)) === undefined && (await this.#containerOf(imageId));
+    if (container && (await this.runsImage(container.Id, spec.image))) await this.tagImage(spec.image, kept);
+    else if (container) {
+      // With every label that the existing container may have.
+      const own = createOptions(cluster, { ...desired, slot: container.Id, isPlaceholder: true });
+      const recovering = recoverImage(this.docker, container, own, splitName(kept));
+      await this.ask(`recover the deleted image of ${container.Name.slice(1)}`, recovering);
+    }
+    const id = await this.imageId(kept);
+    if (id !== undefined) return id;
+    throw new CliError('IMAGE_ABSENT', `the image "${spec.image}" (${imageId}) was removed from the engine`, {
+      advice: 'Build or pull it, then run this command again.',
+    });
   }
 
   /** An image for a container that is never started. */
@@ -110,8 +196,22 @@ export class DockerImageStore implements ImageStore {
     return EMPTY_IMAGE;
   }
 
-  async #image(name: string): Promise<Dockerode.ImageInspectInfo | undefined> {
-    return await this.ask(`inspect the image ${name}`, this.docker.getImage(name).inspect(), [404]);
+  async #image(name: string): Promise<InspectedImage | undefined> {
+    const inspected = this.docker.getImage(name).inspect({ manifests: true });
+    return await this.ask(`inspect the image ${name}`, inspected, [404]);
+  }
+
+  async #container(id: string): Promise<InspectedContainer | undefined> {
+    return await this.ask('inspect a container', this.docker.getContainer(id).inspect(), [404]);
+  }
+
+  /** The newest container of an image, other than a lock. */
+  async #containerOf(imageId: string): Promise<InspectedContainer | undefined> {
+    const all = await this.ask('list its containers', this.docker.listContainers({ all: true }));
+    const found = all.find(
+      ({ ImageID, Labels }) => ImageID === imageId && Labels?.[LOCK_LABEL] === undefined,
+    );
+    return found && (await this.#container(found.Id));
   }
 
   /** Waits for an answer; undefined for these statuses, which say that there is nothing to do, or no such thing. */
@@ -129,4 +229,10 @@ export class DockerImageStore implements ImageStore {
       throw engineError(this.host, what, error);
     }
   }
+}
+
+/** A colon before the last slash belongs to a registry's port. */
+function splitName(name: string): { repo: string; tag: string } {
+  const [, repo = name, tag = 'latest'] = /^(.+):([^/]+)$/.exec(name) ?? [];
+  return { repo, tag };
 }

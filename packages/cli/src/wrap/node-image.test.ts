@@ -4,26 +4,50 @@ import type { ImageConfig } from './image.ts';
 import { nodeImage, wrap } from './node-image.ts';
 import type { Recipe } from './recipe.ts';
 
-/** An engine with these images, each with its name for an id unless `ids` has another; what is built is there from then on. */
-function engineWith(images: Record<string, ImageConfig>, ids = new Map<string, string>()) {
-  const all = new Map<string, ImageConfig>(Object.entries({ 'rollcall/runtime': {}, ...images }));
+interface FakeImage {
+  readonly id: string;
+  readonly config: ImageConfig;
+  readonly digest: string;
+  readonly architecture: string;
+  /** The last step first. */
+  readonly history: readonly string[];
+}
+
+/** An engine with these images, each with its name as its ID and content. */
+function engineWith(images: Record<string, ImageConfig>) {
+  const all = new Map<string, FakeImage>();
   const built: string[] = [];
-  const idOf = (name: string) => ids.get(name) ?? name;
+  const put = (name: string, more: Partial<FakeImage>) =>
+    all.set(name, { id: name, digest: name, config: {}, architecture: 'amd64', history: [], ...more });
+  const find = (name: string) => all.get(name) ?? [...all.values()].find(({ id }) => id === name);
+  for (const [name, config] of Object.entries({ 'rollcall/runtime': {}, ...images })) put(name, { config });
   const engine: Partial<Engine> = {
     host: 'unix:///fake',
-    imageId: async (name) => (all.has(name) ? idOf(name) : undefined),
-    hasRuntime: async (name) => name.startsWith('rollcall/') || all.get(name)?.Labels !== undefined,
-    finishedImage: async (name) => {
-      const config = all.get(name);
-      return config && { id: idOf(name), config };
-    },
-    buildImage: async (tag: string, _recipe: Recipe, Labels) => {
-      all.set(tag, { Labels });
+    architecture: async () => 'amd64',
+    imageId: async (name) => find(name)?.id,
+    hasRuntime: async (name) => name.startsWith('rollcall/') || find(name)?.config.Labels !== undefined,
+    finishedImage: async (name) => find(name),
+    imageContent: async (name) => find(name),
+    imageHistory: async (name) => [...(find(name)?.history ?? [])],
+    images: async () =>
+      [...all].map(([name, { id, config }]) => ({
+        id,
+        names: [name],
+        labels: config.Labels ?? {},
+        createdAt: new Date(0),
+      })),
+    buildImage: async (tag: string, { dockerfile }: Recipe, Labels) => {
+      put(tag, { config: { Labels }, history: dockerfile.trim().split('\n').reverse() });
       built.push(tag);
       return tag;
     },
   };
-  return { engine: engine as Engine, all, built };
+  /** As `FROM parent` with one more step. */
+  const derive = (name: string, parent: string) => {
+    const { config = {}, history = [] } = find(parent) ?? {};
+    put(name, { id: `own ${name}`, config, history: ['ENV A=1', ...history] });
+  };
+  return { engine: engine as Engine, put, derive, built };
 }
 
 const shop = { Cmd: ['gunicorn', 'app'], ExposedPorts: { '8000/tcp': {} } };
@@ -49,14 +73,15 @@ it('makes an image once', async () => {
 });
 
 it('makes a wrapped image again when the runtime has changed, and none that is built on it', async () => {
-  const ids = new Map<string, string>();
-  const { engine, all, built } = engineWith({ shop }, ids);
+  const { engine, put, derive, built } = engineWith({ shop });
   await wrap(engine, 'shop', options);
-  all.set('built-on-it', all.get('shop:node') ?? {});
+  derive('built-on-it', 'shop:node');
   const use = (image: string) => nodeImage(engine, { image, env: {} }, host);
   await use('shop:node');
   expect(built).toEqual(['shop:node']);
-  ids.set('rollcall/runtime', 'new');
+  put('rollcall/runtime', { id: 'new', digest: 'new' });
+  // A fully cached rebuild has deleted the image that was wrapped.
+  put('shop', { id: 'rebuilt', config: shop });
   for (const image of ['built-on-it', 'shop:node', 'shop:node']) await use(image);
   expect(built).toEqual(['shop:node', 'shop:node']);
 });
@@ -91,4 +116,56 @@ it('nodes of an image with a runtime are made from it as it is, others from one 
   expect(await nodeImage(engine, { image: 'quiet', env: { ROLLCALL_PORT: 'none' } }, host)).toBe(
     'quiet:node',
   );
+});
+
+it('reuses the wrapped image after a fully cached rebuild, but not after a change', async () => {
+  const { engine, put } = engineWith({ shop });
+  await wrap(engine, 'shop', options);
+  put('shop', { id: 'cached', config: shop });
+  expect(await wrap(engine, 'shop', options)).toMatchObject({ isReused: true });
+  put('shop', { id: 'changed', digest: 'changed', config: shop });
+  expect(await wrap(engine, 'shop', options)).toMatchObject({ isReused: false });
+});
+
+it('wraps an image once for a web service and its worker', async () => {
+  const { engine, built } = engineWith({ shop });
+  await Promise.all(
+    [{}, { ROLLCALL_PORT: 'none' }].map((env) => nodeImage(engine, { image: 'shop', env }, host)),
+  );
+  expect(built).toEqual(['shop:node']);
+});
+
+it.each<[string, (fake: ReturnType<typeof engineWith>) => unknown]>([
+  ['an unrelated image', ({ put }) => put('shop:node', {})],
+  ['another wrapped app', ({ engine }) => wrap(engine, 'other', { ...options, tag: 'shop:node' })],
+  [
+    'an image built on the wrapped one',
+    async ({ engine, derive }) => {
+      await wrap(engine, 'shop', options);
+      derive('shop:node', 'shop:node');
+    },
+  ],
+])('does not take the default name from %s', async (_, occupy) => {
+  const fake = engineWith({ shop, other: shop });
+  fake.put('shop', { config: shop, digest: 'cd'.repeat(32) });
+  await occupy(fake);
+  await expect(wrap(fake.engine, 'shop', options)).rejects.toMatchObject({ code: 'NAME_TAKEN' });
+  expect(await nodeImage(fake.engine, { image: 'shop', env: {} }, host)).toBe('rollcall-node:cdcdcdcdcdcd');
+});
+
+it('replaces an image that version 0.1.0 wrapped', async () => {
+  const { engine, put, built } = engineWith({ shop });
+  const steps = ['ENTRYPOINT ["/opt/rollcall/init"]', 'CMD []'];
+  const label = JSON.stringify(['sha256:1', 'sha256:2', `${steps.join('\n')}\n`, 'shop:node']);
+  put('shop:node', { config: { Labels: { 'rollcall.wrapped': label } }, history: steps.toReversed() });
+  await nodeImage(engine, { image: 'shop', env: {} }, host);
+  expect(built).toEqual(['shop:node']);
+});
+
+it.each(['shop', 'rollcall/runtime'])('warns when %s is built for another architecture', async (name) => {
+  const { engine, put } = engineWith({ shop });
+  put(name, { config: shop, architecture: 'arm64' });
+  let told = '';
+  await wrap(engine, 'shop', { ...options, host: { stderr: { write: (text) => (told += text) } } });
+  expect(told).toContain(`warning: ${name} is built for arm64, but the engine runs on amd64`);
 });

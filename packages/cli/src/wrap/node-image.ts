@@ -1,28 +1,32 @@
-import * as v from 'valibot';
+import { createHash } from 'node:crypto';
 import type { Environment, Spec } from '../cluster/container.ts';
 import { NO_PORT_WORD } from '../cluster/service-variables.ts';
 import { requireImage } from '../desired/image.ts';
 import type { Engine } from '../engine/engine.ts';
+import type { ImageContent } from '../engine/image-store.ts';
 import { CliError } from '../errors.ts';
 import type { ImageHost } from '../images/obtain.ts';
+import { architectureWarning } from './architecture.ts';
+import { RUNTIME_IMAGE } from './docker-images.ts';
 import { commandOf, type FinishedImage, portsOf, variablesOf } from './image.ts';
 import { type AppPort, recipeFor } from './recipe.ts';
+import { isWrapped, MADE_FROM, parseWrapLabel, type WrapLabel, wrapLabels } from './wrap-label.ts';
+import { chooseTag } from './wrap-tag.ts';
 
-export const RUNTIME_IMAGE = 'rollcall/runtime';
-/** On an image that was made of another: what it was made from, and its name, as an image built on it has the label, too. */
-export const MADE_FROM = 'rollcall.wrapped';
-const madeFromLabel = v.pipe(
-  v.string(),
-  v.parseJson(),
-  v.tuple([v.string(), v.string(), v.string(), v.string()]),
-);
+export { MADE_FROM, RUNTIME_IMAGE };
+
 const PORT = 'ROLLCALL_PORT';
+
+/** Wraps run one after the other: services that share an image would otherwise take its tag from each other. */
+const lastWraps = new WeakMap<Engine, Promise<Wrapped>>();
 
 export interface WrapOptions {
   /** Where the app listens, or `none`, where that is said; else the image has to tell. */
   readonly port?: AppPort | undefined;
   /** The name of the new image. */
   readonly tag?: string | undefined;
+  /** For `up` and `deploy`: the user has not asked for the image. */
+  readonly isAutomatic?: boolean;
   /** The command that says the port, for a message. */
   readonly commandFor: (port: AppPort) => string;
   readonly host: ImageHost;
@@ -51,6 +55,7 @@ export async function nodeImage(
   const wrapped = await wrap(engine, image, {
     commandFor: (port) => `rollcall up --image ${image} -e ${PORT}=${port}`,
     port: portIn(env),
+    isAutomatic: true,
     host,
   });
   if (!wrapped.isReused)
@@ -61,9 +66,16 @@ export async function nodeImage(
 /**
  * Makes an image whose containers are nodes of a finished one; the same again where the engine has it.
  *
- * @throws CliError `IMAGE_ABSENT`, `IMAGE_UNFIT`
+ * @throws CliError `IMAGE_ABSENT`, `IMAGE_UNFIT`, `NAME_TAKEN`
  */
 export async function wrap(engine: Engine, name: string, options: WrapOptions): Promise<Wrapped> {
+  const next = () => wrapNow(engine, name, options);
+  const wrapping = lastWraps.get(engine)?.then(next, next) ?? next();
+  lastWraps.set(engine, wrapping);
+  return await wrapping;
+}
+
+async function wrapNow(engine: Engine, name: string, options: WrapOptions): Promise<Wrapped> {
   await requireImage(engine, name, options.host);
   const runtimeId = await requireImage(engine, RUNTIME_IMAGE, options.host);
   const image = await engine.finishedImage(name);
@@ -74,42 +86,78 @@ export async function wrap(engine: Engine, name: string, options: WrapOptions): 
     });
   }
   const recipe = recipeFor(image, RUNTIME_IMAGE, portFor(image, name, options));
-  const tag = options.tag ?? tagFor(name);
-  const madeFrom = JSON.stringify([image.id, runtimeId, recipe.dockerfile, tag]);
-  const before = await engine.finishedImage(tag);
-  if (before?.config.Labels?.[MADE_FROM] === madeFrom) return { id: before.id, tag, isReused: true };
-  const id = await engine.buildImage(tag, recipe, { [MADE_FROM]: madeFrom });
+  const [content, runtime] = await Promise.all([contentOf(engine, name), contentOf(engine, RUNTIME_IMAGE)]);
+  const warning = architectureWarning(name, content, runtime, await engine.architecture());
+  if (warning !== undefined) options.host.stderr.write(`warning: ${warning}\n`);
+  const inputs = createHash('sha256')
+    .update(JSON.stringify([content.digest, runtime.digest, recipe.dockerfile, [...recipe.files]]))
+    .digest('hex');
+  const { tag, isAutomatic } = await chooseTag(engine, name, content, options);
+  const label = { finishedId: image.id, runtimeId, dockerfile: recipe.dockerfile, tag, inputs, isAutomatic };
+  const existing = await findWrapped(engine, label);
+  if (existing !== undefined) {
+    if ((await engine.imageId(tag)) !== existing) await engine.tagImage(existing, tag);
+    return { id: existing, tag, isReused: true };
+  }
+  const id = await engine.buildImage(
+    tag,
+    recipe,
+    wrapLabels({ ...label, source: name, content: content.digest }),
+  );
   return { id, tag, isReused: false };
 }
 
-/** Makes an image of `wrap` again when the runtime has changed since; undefined where there is no need, or no way. */
+async function contentOf(engine: Engine, name: string): Promise<ImageContent> {
+  const content = await engine.imageContent(name);
+  if (content) return content;
+  throw new CliError('IMAGE_ABSENT', `the image "${name}" was removed meanwhile`);
+}
+
+/** The ID of an image with the same inputs. Its tag may have moved to one that was wrapped with another port. */
+async function findWrapped(engine: Engine, wanted: WrapLabel): Promise<string | undefined> {
+  for (const { id, labels } of await engine.images()) {
+    const { inputs, tag, isAutomatic } = parseWrapLabel(labels) ?? {};
+    const isSame = inputs === wanted.inputs && tag === wanted.tag && isAutomatic === wanted.isAutomatic;
+    if (isSame && (await isWrapped(engine, id, labels))) return id;
+  }
+  return undefined;
+}
+
+/** Wraps an image again when the runtime has changed since; undefined where there is no need, or no way. */
 async function madeAgain(engine: Engine, name: string, host: ImageHost): Promise<string | undefined> {
   const made = await engine.finishedImage(name);
-  const label = v.safeParse(madeFromLabel, made?.config.Labels?.[MADE_FROM]);
-  if (!made || !label.success) return undefined;
-  const [finishedId, runtimeId, , tag] = label.output;
+  const label = parseWrapLabel(made?.config.Labels);
+  if (!made || label?.tag !== name) return undefined;
   const currentRuntime = await engine.imageId(RUNTIME_IMAGE);
-  if (tag !== name || currentRuntime === undefined || currentRuntime === runtimeId) return undefined;
-  if ((await engine.imageId(finishedId)) === undefined) return undefined;
+  if (currentRuntime === undefined || currentRuntime === label.runtimeId) return undefined;
+  // After a fully cached rebuild, the original has the same name and content, but another ID.
+  const { source = label.finishedId } = label;
+  const original = (await engine.imageContent(source))?.digest === label.content ? source : label.finishedId;
+  if ((await engine.imageId(original)) === undefined) return undefined;
+  if (!(await isWrapped(engine, made.id, made.config.Labels))) return undefined;
   const commandFor = (port: AppPort) => `rollcall wrap IMAGE --tag ${name} --port ${port}`;
   const port = portIn(variablesOf(made.config));
-  return (await wrap(engine, finishedId, { tag, commandFor, port, host })).id;
+  return (await wrap(engine, original, { tag: name, commandFor, port, host })).id;
 }
 
 function portIn({ [PORT]: port }: Environment): AppPort | undefined {
   return port === NO_PORT_WORD ? NO_PORT_WORD : Number(port) || undefined;
 }
 
-/** Undefined where the image itself sets the variable. */
+/**
+ * Undefined where the image itself or each container sets the variable. A service's port is not built into an automatic
+ * wrap, so that a web service and its worker share one image.
+ */
 function portFor(
   { config }: FinishedImage,
   name: string,
-  { port, commandFor }: WrapOptions,
+  { port, commandFor, isAutomatic }: WrapOptions,
 ): AppPort | undefined {
-  if (port !== undefined) return port;
+  if (port !== undefined && !isAutomatic) return port;
   if (variablesOf(config)[PORT]) return undefined;
   const ports = portsOf(config);
   if (ports.length === 1) return ports[0];
+  if (port !== undefined) return undefined;
   const why = ports.length === 0 ? 'has no EXPOSE' : `has several: ${ports.join(', ')}`;
   throw new CliError('IMAGE_UNFIT', `it is not known at which port the app in "${name}" listens: it ${why}`, {
     advice: [
@@ -117,12 +165,4 @@ function portFor(
       `An app that takes no requests, such as a queue worker, has none: \`${commandFor(NO_PORT_WORD)}\`.`,
     ],
   });
-}
-
-/** `shop:2` becomes `shop:2-node`. */
-function tagFor(name: string): string {
-  const [, id] = /^(?:sha256:)?([0-9a-f]{12,64})$/.exec(name) ?? [];
-  if (id !== undefined) return `rollcall-node:${id.slice(0, 12)}`;
-  const [repository = name] = name.split('@');
-  return /:[^/]+$/.test(repository) ? `${repository}-node` : `${repository}:node`;
 }

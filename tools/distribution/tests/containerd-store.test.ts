@@ -1,0 +1,191 @@
+/** The life of a cluster on Debian's newest Docker with the containerd image store. Each test continues the last. */
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { AMPLE_TIME, request, Stage, until } from '@rollcall/testkit';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { ContainerdHost } from './containerd-host.ts';
+
+const OWN_IMAGES = ['haproxy', 'webapp', 'sidecar', 'runtime'].map((name) => `rollcall/${name}:latest`);
+const PATIENCE = ['--ready-limit', '600'];
+const QUICKLY = [...PATIENCE, '--watch', '1'];
+const AMPLE = Object.entries(AMPLE_TIME).flatMap(([name, value]) => ['--env', `${name}=${value}`]);
+const MEGABYTE = 1e6;
+
+/** An image without the runtime that responds with its version. */
+const app = (version: string) => `FROM scratch
+COPY --from=rollcall/runtime /opt/rollcall/bin/busybox /bin/busybox
+RUN ["busybox", "sh", "-c", "busybox mkdir /srv && echo -n ${version} > /srv/index.html"]
+EXPOSE 8000
+CMD ["busybox", "httpd", "-f", "-p", "8000", "-h", "/srv"]
+`;
+const balancer = (line: string) => `FROM rollcall/haproxy\n${line}\n`;
+const BROKEN = 'ENV ROLLCALL_DRAIN_SECONDS=never';
+
+let stage: Stage;
+let host: ContainerdHost;
+beforeAll(async () => {
+  stage = await Stage.open('containerd');
+  host = await ContainerdHost.start(stage, OWN_IMAGES);
+});
+afterAll(() => stage?.close());
+
+const lines = async (...args: string[]) => (await host.docker(...args)).split('\n').filter(Boolean).sort();
+const containers = () => lines('ps', '--all', '--quiet');
+const imageNames = () => lines('images', '--format', '{{.Repository}}:{{.Tag}}');
+const keptNames = async () => (await imageNames()).filter((name) => name.startsWith('rollcall-kept/'));
+const idOf = (image: string) => host.docker('image', 'inspect', '--format', '{{.Id}}', image);
+
+/** What enough requests for every node return. */
+async function responses(): Promise<string[]> {
+  const all = await Promise.all(Array.from({ length: 8 }, () => request(host.url)));
+  return [...new Set(all.map((response) => response.text()))];
+}
+
+/** Leaves a container as version 0.1.0 does, which kept no image: a build takes the last tag, and deletes the image. */
+async function loseImageOf(container: string): Promise<void> {
+  const id = await host.docker('inspect', '--format', '{{.Image}}', container);
+  const kept = await host.docker('image', 'inspect', '--format', '{{index .RepoTags 0}}', id);
+  await host.build(kept, 'FROM scratch\nCOPY Dockerfile /\n');
+  await host.docker('rmi', kept);
+  await expect(idOf(id)).rejects.toThrow('No such image');
+}
+
+describe('a cluster', () => {
+  it('starts from an image that is wrapped for it', async () => {
+    expect(await host.docker('info', '--format', '{{.DriverStatus}}')).toContain('io.containerd.snapshotter');
+    await host.build('shop', app('one'));
+    await host.build('edge', balancer('ENV VERSION=1'));
+    const images = ['--image', 'shop', '--balancer-image', 'edge'];
+    await host.rollcall('up', ...images, '--nodes', '1', '--bind', '0.0.0.0', ...AMPLE, ...QUICKLY);
+    expect(await responses()).toEqual(['one']);
+  });
+
+  it('replaces nothing after a fully cached rebuild', async () => {
+    const [before, id] = [await containers(), await idOf('shop')];
+    await host.build('shop', app('one'));
+    await host.build('edge', balancer('ENV VERSION=1'));
+    expect(await idOf('shop')).not.toBe(id);
+    await host.rollcall('up', ...QUICKLY);
+    expect(await host.rollcall('deploy', 'shop', ...QUICKLY)).toContain('already');
+    expect(await containers()).toEqual(before);
+  });
+
+  it('rolls a balancer back after its tag was rebuilt', async () => {
+    await host.build('edge', balancer(BROKEN));
+    await expect(host.rollcall('up', ...QUICKLY)).rejects.toThrow('as before');
+    expect(await responses()).toEqual(['one']);
+  });
+
+  it('rolls a balancer back whose image is gone', async () => {
+    await loseImageOf('rollcall-ha');
+    await expect(host.rollcall('up', ...QUICKLY)).rejects.toThrow('as before');
+    expect(await responses()).toEqual(['one']);
+  });
+
+  it('rolls a deploy back, and then scales the version that runs', async () => {
+    await host.build('shop', `${app('broken')}CMD ["busybox", "false"]\n`);
+    await expect(host.rollcall('deploy', 'shop', ...QUICKLY)).rejects.toThrow();
+    await host.rollcall('scale', '2', ...PATIENCE);
+    expect(await responses()).toEqual(['one']);
+  });
+
+  it('scales nodes whose image is gone, without copying their own files into an image', async () => {
+    await loseImageOf('rollcall-s1');
+    await host.rollcall('scale', '3', ...PATIENCE);
+    expect(await responses()).toEqual(['one']);
+    const image = await host.docker('inspect', '--format', '{{.Image}}', 'rollcall-s3');
+    const inImage = (...words: string[]) =>
+      host.docker('run', '--rm', '--entrypoint', 'busybox', image, ...words);
+    await expect(inImage('ls', '/etc/rollcall/gossip.key')).rejects.toThrow('No such file');
+    expect(await inImage('env')).not.toContain('ROLLCALL_DRAIN_SECONDS');
+    await host.rollcall('scale', '1', ...PATIENCE);
+  });
+
+  it('keeps the wrapped images of the last versions, and no build cache for them', async () => {
+    await host.docker('tag', 'shop', 'shop:v3-node');
+    const own = await idOf('shop:v3-node');
+    for (const version of ['v1', 'v2', 'v3', 'v4', 'v5']) {
+      await host.build(`shop:${version}`, app(version));
+      await host.rollcall('deploy', `shop:${version}`, ...QUICKLY);
+    }
+    expect(await responses()).toEqual(['v5']);
+    expect((await imageNames()).filter((name) => /^(shop|rollcall-node|<none>):/.test(name))).toEqual([
+      // The name shop:v3-node was taken.
+      expect.stringMatching(/^rollcall-node:/),
+      ...['latest', 'v1', 'v2', 'v3', 'v3-node', 'v4', 'v4-node', 'v5', 'v5-node'].map(
+        (tag) => `shop:${tag}`,
+      ),
+    ]);
+    expect(await idOf('shop:v3-node')).toBe(own);
+    const { BuildCache }: { BuildCache: { Description: string }[] } = await host.client.df();
+    expect(BuildCache.filter(({ Description }) => Description.includes('--from=runtime'))).toEqual([]);
+    expect(BuildCache.some(({ Description }) => Description.includes('echo -n v1'))).toBe(true);
+  });
+
+  it('releases its images when it is removed', async () => {
+    const { LayersSize: before } = await host.client.df();
+    await host.rollcall('down');
+    expect(await keptNames()).toEqual([]);
+    expect((await host.client.df()).LayersSize).toBeLessThan(before - 100 * MEGABYTE);
+  });
+});
+
+describe('a project of Compose', () => {
+  let directory: string;
+  const file = () => ['--file', join(directory, 'compose.yaml')];
+  const deploy = () => host.rollcall('deploy', '--compose', ...file(), ...QUICKLY);
+
+  async function build(version: number): Promise<void> {
+    await writeFile(join(directory, 'Dockerfile'), `FROM rollcall/webapp\nENV VERSION=${version}\n`);
+    await host.compose(...file(), 'build');
+  }
+
+  beforeAll(async () => {
+    directory = await stage.folder();
+    const node = { environment: AMPLE_TIME, networks: { default: { aliases: ['rollcall'] } } };
+    const services = {
+      haproxy: { ...node, image: 'rollcall/haproxy', ports: ['8080:80'] },
+      web: { ...node, build: '.' },
+    };
+    await writeFile(join(directory, 'compose.yaml'), JSON.stringify({ name: 'site', services }));
+    await build(1);
+    await host.compose(...file(), 'up', '--detach');
+    await until('a response', async () => (await request(host.url)).status === 200);
+  });
+  afterAll(() => host.compose(...file(), 'down', '--timeout', '0'));
+
+  it('replaces nothing after a fully cached rebuild', async () => {
+    const [before, id] = [await containers(), await idOf('site-web')];
+    await build(1);
+    expect(await idOf('site-web')).not.toBe(id);
+    expect(await deploy()).toContain('already');
+    expect(await containers()).toEqual(before);
+  });
+
+  it('lists and drains nodes whose image is gone', async () => {
+    await build(2);
+    expect(await host.rollcall('ps', '--cluster', 'site')).toContain('site-web-1');
+    await host.rollcall('drain', 'site-web-1', '--cluster', 'site');
+    await host.rollcall('drain', 'site-web-1', '--undo', '--cluster', 'site');
+  });
+
+  it('deploys what `docker compose build` made', async () => {
+    expect(await deploy()).toContain('web: 1 node, replaced');
+    expect(await host.compose(...file(), 'exec', '-T', 'web', 'printenv', 'VERSION')).toBe('2');
+  });
+});
+
+it('warns when it wraps an image of another architecture', async () => {
+  const foreign = process.arch === 'arm64' ? 'amd64' : 'arm64';
+  const dockerfile = 'FROM scratch\nCOPY Dockerfile /app\nEXPOSE 80\nCMD ["/app"]\n';
+  await host.build('foreign', dockerfile, '--platform', `linux/${foreign}`);
+  expect(await host.rollcall('wrap', 'foreign')).toContain(`warning: foreign is built for ${foreign}`);
+});
+
+it('saves and loads its images', async () => {
+  const archive = join(await stage.folder(), 'images.tar.gz');
+  await host.rollcall('images', 'save', archive);
+  await host.docker('rmi', ...OWN_IMAGES);
+  await host.rollcall('images', 'load', archive);
+  expect(await imageNames()).toEqual(expect.arrayContaining(OWN_IMAGES));
+});
