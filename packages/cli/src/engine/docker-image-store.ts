@@ -6,6 +6,7 @@ import { keptName } from '../retention/kept-name.ts';
 import { buildFrom, containerHasScandir, hasScandir } from '../wrap/docker-images.ts';
 import { type FinishedImage, variablesOf } from '../wrap/image.ts';
 import type { Recipe } from '../wrap/recipe.ts';
+import { callApi } from './call-api.ts';
 import { createOptions } from './create-options.ts';
 import { engineError } from './engine-error.ts';
 import {
@@ -197,7 +198,9 @@ export class DockerImageStore implements ImageStore {
   }
 
   async #image(name: string): Promise<InspectedImage | undefined> {
-    const inspected = this.docker.getImage(name).inspect({ manifests: true });
+    const inspected = callApi<InspectedImage>(this.docker, 'GET', `/images/${name}/json`, {
+      manifests: true,
+    });
     return await this.ask(`inspect the image ${name}`, inspected, [404]);
   }
 

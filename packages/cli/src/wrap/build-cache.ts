@@ -4,6 +4,7 @@
  */
 import type { Docker } from '@rollcall/docker';
 import * as v from 'valibot';
+import { callApi } from '../engine/call-api.ts';
 
 const record = v.object({
   ID: v.string(),
@@ -29,11 +30,17 @@ export interface WrapBuild {
 
 /** @throws Error with the engine's message */
 export async function pruneWrapCache(docker: Docker, build: WrapBuild): Promise<void> {
-  const { BuildCache } = v.parse(diskUsage, await call(docker, 'GET', '/system/df', { type: 'build-cache' }));
+  const { BuildCache } = v.parse(
+    diskUsage,
+    await callApi(docker, 'GET', '/system/df', { type: 'build-cache' }),
+  );
   const ids = recordsOfWrap(BuildCache, build);
   if (ids.length === 0) return;
   // The filter takes one regular expression. Without `all`, records that an image shares would stay.
-  await call(docker, 'POST', '/build/prune', { all: true, filters: JSON.stringify({ id: [ids.join('|')] }) });
+  await callApi(docker, 'POST', '/build/prune', {
+    all: true,
+    filters: JSON.stringify({ id: [ids.join('|')] }),
+  });
 }
 
 /** The IDs of the new record with the runtime's copy, and of the new records below and above it. */
@@ -55,13 +62,4 @@ export function recordsOfWrap(
   const above = (parent: CacheRecord): CacheRecord[] =>
     created.filter((each) => isParent(parent, each)).flatMap((each) => [each, ...above(each)]);
   return copies.flatMap((copy) => [...below(copy), copy, ...above(copy)]).map(({ ID }) => ID);
-}
-
-/** dockerode's `df` and `pruneBuilder` drop their options, and would measure or prune everything. */
-async function call(docker: Docker, method: string, path: string, options: object): Promise<unknown> {
-  return await new Promise((resolve, reject) => {
-    docker.modem.dial({ method, path: `${path}?`, options, statusCodes: { 200: true } }, (error, body) =>
-      error ? reject(error) : resolve(body),
-    );
-  });
 }
