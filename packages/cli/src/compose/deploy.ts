@@ -7,6 +7,7 @@ import { CliError } from '../errors.ts';
 import type { Host } from '../host.ts';
 import { readerWithNodesByHand } from '../overview/started-by-hand.ts';
 import { replace } from '../reconcile/replace.ts';
+import { withEqualImage } from '../retention/equal-images.ts';
 import { counted } from '../terminal/text.ts';
 import { Additions } from './additions.ts';
 import { parseProject } from './definition.ts';
@@ -98,7 +99,8 @@ async function planServices(
   const plans = samples.map(async ({ imageId, image = imageId, labels }) => {
     const { service = '', definition } = composeOriginOf(labels) ?? {};
     if (await engine.hasRuntime(imageId)) {
-      return planService(service, runningNodes(service, containers), { definition, imageId });
+      const nodes = runningNodes(service, containers).map((each) => withEqualImage(each, imageId, engine));
+      return planService(service, await Promise.all(nodes), { definition, imageId });
     }
     throw new CliError('IMAGE_UNFIT', `containers of ${image}, the image of ${service}, would never join`, {
       advice: 'Build it `FROM rollcall/webapp`, or copy rollcall/runtime into it: see docs/compose.md.',

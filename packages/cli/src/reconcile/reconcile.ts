@@ -6,6 +6,7 @@ import { clusterFlag } from '../command-line/common-options.ts';
 import type { EngineNetwork } from '../engine/engine.ts';
 import { CliError, type CliErrorCode } from '../errors.ts';
 import { untilReady } from '../readiness/wait.ts';
+import { withEqualImages } from '../retention/equal-images.ts';
 import { all, create, createAndStart, remove, start } from './lifecycle.ts';
 import { createdBy, type DesiredCluster, plan, type Step, specsIn } from './plan.ts';
 import { replace } from './replace.ts';
@@ -20,7 +21,8 @@ import { requireRunnable } from './require-runnable.ts';
  */
 export async function reconcile(desired: DesiredCluster, work: Work): Promise<Step[]> {
   const { engine, name, containers } = work;
-  const steps = plan(containers, desired);
+  const wanted = [desired.balancers, desired.services, desired.sidecars].flatMap((each) => [...(each ?? [])]);
+  const steps = plan(await withEqualImages(containers, wanted, engine), desired);
   const network = await engine.network(name);
   requireFreeNames(steps, network, work);
   const specs = steps.flatMap(specsIn);

@@ -22,6 +22,10 @@ export async function replaceInPlace(
   const nodes = (await readCluster(work)).containers.filter(({ role }) => role === 'backend');
   const serving = (await readyNow(nodes, work)).map(({ node }) => node);
   const together = [...new Set([...old.map(({ node }) => node), ...serving])];
+  // A rollback creates the old ones again.
+  for (const { node, role, spec, imageId } of old) {
+    if (spec) await work.engine.keepImage(work.name, { node, role, spec, imageId });
+  }
   try {
     await all(balancers, (each) => stop(each, work));
     // From here on an interruption has to wait: without its container, the next command would not know of a node.
