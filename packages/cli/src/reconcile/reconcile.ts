@@ -12,6 +12,7 @@ import { keptVolumesText, unusedVolumes } from '../volumes/kept.ts';
 import { readStorage, storageWarning } from '../volumes/stateful.ts';
 import { all, create, createAndStart, refreshed, remove, start } from './lifecycle.ts';
 import { type DesiredCluster, plan } from './plan.ts';
+import { withEqualImages } from '../retention/equal-images.ts';
 import { replace } from './replace.ts';
 import { replaceInPlace } from './replace-in-place.ts';
 import { requireRunnable } from './require-runnable.ts';
@@ -25,7 +26,8 @@ import { createdBy, type Step, specsIn } from './steps.ts';
  */
 export async function reconcile(desired: DesiredCluster, work: Work): Promise<Step[]> {
   const { engine, name, containers } = work;
-  const steps = plan(containers, desired);
+  const wanted = [desired.balancers, desired.services, desired.sidecars].flatMap((each) => [...(each ?? [])]);
+  const steps = plan(await withEqualImages(containers, wanted, engine), desired);
   const network = await engine.network(name);
   requireFreeNames(steps, network, work);
   const specs = steps.flatMap(specsIn);
