@@ -1,9 +1,12 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { Agent } from 'node:https';
+import type { Agent } from 'node:http';
+import { Agent as TlsAgent } from 'node:https';
 import { join } from 'node:path';
 import Dockerode from 'dockerode';
 import { NoEngineError } from './errors.ts';
 import { type DockerVariables, dockerFolder } from './settings.ts';
+import { SshAgent } from './ssh/agent.ts';
+import { parseSshTarget } from './ssh/command.ts';
 
 /** The Engine API's client, with what dockerode has and its types lack. */
 export type Docker = Dockerode & {
@@ -23,6 +26,10 @@ export interface ProgressEvent {
   readonly stream?: string;
   readonly error?: string;
   readonly aux?: unknown;
+  /** Of a pull: the layer, its step (such as `Downloading`), and the bytes of that step. */
+  readonly id?: string;
+  readonly status?: string;
+  readonly progressDetail?: { readonly current?: number; readonly total?: number };
 }
 
 export type Container = Dockerode.Container;
@@ -43,17 +50,12 @@ export function dockerAt(variables: DockerVariables): Docker {
   const [, socketPath] = /^(?:unix|npipe):\/\/(\/.+)$/.exec(host) ?? [];
   // docker-modem takes what is left out from this process' own DOCKER_HOST.
   if (socketPath !== undefined) return client({ socketPath, host: undefined, protocol: 'http' });
-  const { protocol, hostname, port, username } = parseUrl(host);
-  if (protocol === 'ssh:') {
-    const sshOptions = { agent: process.env['SSH_AUTH_SOCK'] ?? '' };
-    return client({
-      protocol: 'ssh',
-      host: hostname,
-      port,
-      username: decodeURIComponent(username),
-      sshOptions,
-    });
+  const url = parseUrl(host);
+  if (url.protocol === 'ssh:') {
+    // The agent ignores this host and port.
+    return client({ protocol: 'http', host: 'docker', port: PORT, agent: new SshAgent(parseSshTarget(url)) });
   }
+  const { hostname, port } = url;
   const agent = tlsAgent(variables, port);
   if (agent) return client({ protocol: 'https', host: hostname, port: port || TLS_PORT, agent });
   return client({ protocol: 'http', host: hostname, port: port || PORT });
@@ -76,8 +78,8 @@ export function spelledOut(host: string): string {
 
 function parseUrl(host: string): URL {
   const url = URL.canParse(host) ? new URL(host) : undefined;
-  const isKnown = url && ['tcp:', 'ssh:'].includes(url.protocol);
-  if (isKnown && url.hostname && url.port !== '0' && url.pathname.length < 2) return url;
+  const isKnown = url?.protocol === 'ssh:' || (url?.protocol === 'tcp:' && url.pathname.length < 2);
+  if (isKnown && url.hostname && url.port !== '0') return url;
   throw new NoEngineError('HOST_INVALID', `"${host}" is not the address of an engine`, [
     'It must be unix:///path/to/docker.sock, tcp://address:port or ssh://user@address.',
   ]);
@@ -91,7 +93,7 @@ function tlsAgent(variables: DockerVariables, port: string): Agent | undefined {
     const file = join(DOCKER_CERT_PATH || dockerFolder(), name);
     return existsSync(file) ? readFileSync(file) : undefined;
   };
-  return new Agent({
+  return new TlsAgent({
     ca: read('ca.pem'),
     cert: read('cert.pem'),
     key: read('key.pem'),

@@ -17,6 +17,18 @@ export class NoEngineError extends Error {
   }
 }
 
+/** The SSH connection to an engine failed. The message is ssh's own where it printed one. */
+export class SshError extends Error {
+  override readonly name = 'SshError';
+  /** The rest of ssh's output and what to do, a line each. */
+  readonly advice: readonly string[];
+
+  constructor(message: string, advice: readonly string[]) {
+    super(message);
+    this.advice = advice;
+  }
+}
+
 /** The HTTP status of an engine's answer that refuses something; undefined where there was no answer. */
 export function statusOf(error: unknown): number | undefined {
   return (error as { statusCode?: number }).statusCode;

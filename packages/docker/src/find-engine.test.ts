@@ -104,12 +104,11 @@ describe('DOCKER_HOST', () => {
     }
   });
 
-  it('has the usual port where it names none, and understands IPv6, ssh and pipes', () => {
+  it('has the usual port where it names none, and understands IPv6 and pipes', () => {
     const modemAt = (DOCKER_HOST: string) => dockerAt({ DOCKER_HOST }).modem;
     expect(modemAt('tcp://docker')).toMatchObject({ host: 'docker', port: '2375', protocol: 'http' });
     expect(modemAt('tcp://docker:2376')).toMatchObject({ port: '2376', protocol: 'https' });
     expect(modemAt('tcp://[::1]:99')).toMatchObject({ host: '[::1]', port: '99' });
-    expect(modemAt('ssh://me@far')).toMatchObject({ host: 'far', username: 'me', protocol: 'ssh' });
     expect(modemAt('npipe:////./pipe/docker_engine')).toMatchObject({ socketPath: '//./pipe/docker_engine' });
   });
 
@@ -191,6 +190,15 @@ describe('where no engine is named', () => {
       'unix:///home/me/.docker/desktop/docker.sock',
       'unix:///run/user/1/podman/podman.sock',
       'unix:///run/podman/podman.sock',
+    ]);
+  });
+
+  it('tries named pipes on Windows', () => {
+    const sockets = usualHosts('win32').map((DOCKER_HOST) => dockerAt({ DOCKER_HOST }).modem);
+    expect(sockets).toMatchObject([
+      { socketPath: '//./pipe/docker_engine' },
+      { socketPath: '//./pipe/dockerDesktopLinuxEngine' },
+      { socketPath: '//./pipe/podman-machine-default' },
     ]);
   });
 

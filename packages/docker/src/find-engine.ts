@@ -2,8 +2,9 @@ import { readFileSync, statSync } from 'node:fs';
 import { homedir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { type Docker, dockerAt, spelledOut } from './client.ts';
-import { NoEngineError } from './errors.ts';
+import { NoEngineError, SshError } from './errors.ts';
 import { chosenContext, type DockerVariables, readContext } from './settings.ts';
+import { LOGIN_TIMEOUT_MS } from './ssh/session.ts';
 
 export interface FoundEngine {
   readonly docker: Docker;
@@ -30,9 +31,11 @@ export async function findEngine(own?: string): Promise<FoundEngine> {
   if (named) {
     const found = await connect(named.variables);
     if ('docker' in found) return found;
-    throw new NoEngineError('HOST_UNREACHABLE', `no engine answers at ${named.place}: ${found.why}`, [
-      found.advice ?? `Start that engine, or ${named.otherwise}.`,
-    ]);
+    throw new NoEngineError(
+      'HOST_UNREACHABLE',
+      `no engine answers at ${named.place}: ${found.why}`,
+      found.advice ?? [`Start that engine, or ${named.otherwise}.`],
+    );
   }
   const tried: string[] = [];
   const advice: string[] = [];
@@ -40,7 +43,7 @@ export async function findEngine(own?: string): Promise<FoundEngine> {
     const found = await connect({ DOCKER_HOST: host });
     if ('docker' in found) return found;
     tried.push(`tried ${host}: ${found.why}`);
-    if (found.advice !== undefined) advice.push(found.advice);
+    if (found.advice !== undefined) advice.push(...found.advice);
   }
   const start = 'Start Docker or Podman, or say where one is with DOCKER_HOST.';
   throw new NoEngineError('NO_ENGINE', 'no Docker engine answers on this machine', [
@@ -49,8 +52,12 @@ export async function findEngine(own?: string): Promise<FoundEngine> {
   ]);
 }
 
+/** The named pipes of Docker, Docker Desktop and Podman. */
+const WINDOWS_PIPES = ['docker_engine', 'dockerDesktopLinuxEngine', 'podman-machine-default'];
+
 /** The default addresses of engines. */
-export function usualHosts(): string[] {
+export function usualHosts(platform = process.platform): string[] {
+  if (platform === 'win32') return WINDOWS_PIPES.map((pipe) => `npipe:////./pipe/${pipe}`);
   const runtime = process.env['XDG_RUNTIME_DIR'];
   const docker = join(homedir(), '.docker');
   return [
@@ -100,12 +107,13 @@ interface Problem {
   /** As it reads after a colon. */
   readonly why: string;
   /** Where there is more to do than to start the engine. */
-  readonly advice?: string;
+  readonly advice?: readonly string[];
 }
 
 async function connect(variables: DockerVariables): Promise<FoundEngine | Problem> {
   const host = spelledOut(variables.DOCKER_HOST);
-  const abortSignal = AbortSignal.timeout(ANSWER_LIMIT_MS);
+  const timeoutMs = ANSWER_LIMIT_MS + (host.startsWith('ssh:') ? LOGIN_TIMEOUT_MS : 0);
+  const abortSignal = AbortSignal.timeout(timeoutMs);
   try {
     const docker = dockerAt(variables);
     const { Version, Components = [] } = await docker.version({ abortSignal });
@@ -114,13 +122,15 @@ async function connect(variables: DockerVariables): Promise<FoundEngine | Proble
     return { docker, host, variables: { ...variables, DOCKER_HOST: host }, product };
   } catch (error) {
     if (error instanceof NoEngineError) throw error;
+    if (error instanceof SshError) return { why: error.message, advice: error.advice };
     const { code, message } = error as NodeJS.ErrnoException;
     const [, socket] = /^unix:\/\/(.+)$/.exec(host) ?? [];
     if (socket !== undefined && code === 'ENOENT') return { why: 'no such socket' };
+    if (host.startsWith('npipe:') && code === 'ENOENT') return { why: 'no such pipe' };
     if (socket !== undefined && code === 'EACCES') {
-      return { why: 'this user may not use it', advice: accessAdvice(socket) };
+      return { why: 'this user may not use it', advice: [accessAdvice(socket)] };
     }
-    return { why: abortSignal.aborted ? `no answer within ${ANSWER_LIMIT_MS / 1000} s` : message };
+    return { why: abortSignal.aborted ? `no answer within ${timeoutMs / 1000} s` : message };
   }
 }
 

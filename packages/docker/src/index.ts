@@ -15,7 +15,7 @@ export {
   type Network,
   type ProgressEvent,
 } from './client.ts';
-export { type NoEngineCode, NoEngineError, statusOf } from './errors.ts';
+export { type NoEngineCode, NoEngineError, SshError, statusOf } from './errors.ts';
 export { type FoundEngine, findEngine, usualHosts } from './find-engine.ts';
 export { hasBuildKit, progressError } from './images.ts';
 export {

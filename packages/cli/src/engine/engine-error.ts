@@ -1,4 +1,4 @@
-import { statusOf } from '@rollcall/docker';
+import { SshError, statusOf } from '@rollcall/docker';
 import { CliError } from '../errors.ts';
 
 const NO_ANSWER = new Set([
@@ -13,6 +13,10 @@ const NO_ANSWER = new Set([
 
 /** An error for people from a failed call of the client. */
 export function engineError(host: string, what: string, error: unknown): CliError {
+  if (error instanceof SshError) {
+    const message = `the SSH connection to ${host} failed: ${error.message}`;
+    return new CliError('ENGINE_ABSENT', message, { advice: error.advice, cause: error });
+  }
   const { code } = error as NodeJS.ErrnoException;
   if (statusOf(error) === undefined && NO_ANSWER.has(code ?? '')) {
     return new CliError('ENGINE_ABSENT', `the engine at ${host} does not answer any more (${code})`, {
