@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { PassThrough, type Readable } from 'node:stream';
-import { progressError } from '@rollcall/docker';
+import { progressError, pullImage } from '@rollcall/docker';
 import type { Engine } from './engine.ts';
 import { ImageError, messageOf } from './errors.ts';
 import { findImage, type ImageFound } from './find-image.ts';
@@ -103,7 +103,7 @@ async function pull(engine: Engine, name: string): Promise<string | undefined> {
     silenceLimitMs,
   );
   try {
-    const stream = await engine.docker.pull(name, { abortSignal: silence.signal });
+    const stream = await pullImage(engine.docker, name, { abortSignal: silence.signal });
     return await progressError(engine.docker, stream, () => watch.refresh());
   } catch (error) {
     return messageOf(silence.signal.aborted ? silence.signal.reason : error);
