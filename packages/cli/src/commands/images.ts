@@ -1,9 +1,9 @@
-import { createReadStream } from 'node:fs';
 import { defineCommand } from '../command-line/command.ts';
 import { required, word } from '../command-line/options.ts';
 import { CliError } from '../errors.ts';
 import type { Host } from '../host.ts';
-import { versionsIn, writeArchive } from '../images/archive.ts';
+import { imagesIn, writeArchive } from '../images/archive.ts';
+import { foreignArchitecture, loadArchive } from '../images/load.ts';
 import { obtainImage } from '../images/obtain.ts';
 import { ownNames, usersOf } from '../images/removable.ts';
 import { Progress } from '../terminal/progress.ts';
@@ -65,9 +65,9 @@ async function save(file: string | undefined, host: Host): Promise<void> {
 
 async function load(file: string | undefined, host: Host): Promise<void> {
   const path = requiredFile(file, 'load');
-  const versions = await versionsIn(path);
-  const missing = NEEDED.filter((name) => !versions.has(name));
-  const other = [...versions.values()].find((version) => version !== VERSION);
+  const archived = await imagesIn(path);
+  const missing = NEEDED.filter((name) => !archived.some((image) => image.name === name));
+  const other = archived.find(({ version }) => version !== VERSION)?.version;
   if (missing.length > 0) {
     const names = missing.map((name) => `rollcall/${name}`).join(', ');
     throw new CliError('FILE_UNFIT', `${path} does not have ${names}`, { advice: SAVE_AGAIN });
@@ -82,9 +82,17 @@ async function load(file: string | undefined, host: Host): Promise<void> {
     );
   }
   const engine = await host.connect();
+  const native = await engine.architecture();
+  const foreign = foreignArchitecture(archived, native);
+  if (foreign !== undefined) {
+    host.stderr.write(
+      `warning: ${path} has images for ${foreign}, but the engine runs on ${native}. They only run there with ` +
+        `emulation; for native images, run \`rollcall images save\` with an ${native} engine.\n`,
+    );
+  }
   const progress = new Progress(host.stderr);
   progress.waiting(path);
-  await engine.loadImages(createReadStream(path));
+  await loadArchive(engine, path, archived);
   progress.end();
   host.stdout.write(`the engine has the images of version ${VERSION}\n`);
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { archiveOf } from '@rollcall/docker';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { versionsIn, writeArchive } from './archive.ts';
+import { imagesIn, writeArchive } from './archive.ts';
 
 let folder: string;
 beforeEach(async () => {
@@ -33,7 +33,9 @@ describe('an archive of images', () => {
   it.each(['images.tar', 'images.tar.gz'])('is written as %s and read again', async (name) => {
     const file = join(folder, name);
     await writeArchive(file, saved());
-    expect(await versionsIn(file)).toEqual(new Map([['webapp', '1.2.3']]));
+    expect(await imagesIn(file)).toEqual([
+      { name: 'webapp', tag: 'rollcall/webapp:latest', version: '1.2.3' },
+    ]);
     expect(await readdir(folder)).toEqual([name]);
   });
 
@@ -51,8 +53,22 @@ describe('an archive of images', () => {
   });
 });
 
+it.each([
+  ['Podman, after a pull', 'a.json', 'docker.io/rollcall/webapp:latest'],
+  ['Podman, after a load', 'a.json', 'localhost/rollcall/webapp:latest'],
+  ['the containerd image store', 'blobs/sha256/7d83', 'rollcall/webapp:latest'],
+])('reads an archive from %s', async (_, Config, tag) => {
+  const file = join(folder, 'images.tar');
+  const archive = archiveOf({
+    [Config]: JSON.stringify({ architecture: 'arm64', config: { Labels: labels('rollcall/webapp') } }),
+    'manifest.json': JSON.stringify([{ Config, RepoTags: [tag] }]),
+  });
+  await writeArchive(file, archive);
+  expect(await imagesIn(file)).toEqual([{ name: 'webapp', tag, version: '1.2.3', architecture: 'arm64' }]);
+});
+
 it('a missing file is told', async () => {
-  await expect(versionsIn(join(folder, 'absent'))).rejects.toThrow(/absent cannot be read: ENOENT/);
+  await expect(imagesIn(join(folder, 'absent'))).rejects.toThrow(/absent cannot be read: ENOENT/);
 });
 
 it.each([
@@ -64,7 +80,7 @@ it.each([
 ])('a file that %s is refused', async (_, content) => {
   const file = join(folder, 'images.tar');
   await writeFile(file, await content());
-  await expect(versionsIn(file)).rejects.toMatchObject({
+  await expect(imagesIn(file)).rejects.toMatchObject({
     code: 'FILE_UNFIT',
     message: `${file} is no archive of \`rollcall images save\`, or only a part`,
   });

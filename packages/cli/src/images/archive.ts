@@ -16,8 +16,22 @@ const manifestFile = v.pipe(
 const configFile = v.pipe(
   v.string(),
   v.parseJson(),
-  v.object({ config: v.nullish(v.object({ Labels: v.nullish(v.record(v.string(), v.string())) }), {}) }),
+  v.object({
+    architecture: v.optional(v.string()),
+    config: v.nullish(v.object({ Labels: v.nullish(v.record(v.string(), v.string())) }), {}),
+  }),
 );
+
+/** One of Rollcall's images in an archive. */
+export interface ArchivedImage {
+  /** After `rollcall/`: `webapp`. */
+  readonly name: string;
+  /** As the archive spells it: `docker.io/rollcall/webapp:latest`. */
+  readonly tag: string;
+  readonly version: string;
+  /** As Docker names it: `amd64`, `arm64`. */
+  readonly architecture: string | undefined;
+}
 
 /** Both files are far smaller than that, in bytes. */
 const LARGEST = 1_000_000;
@@ -44,24 +58,21 @@ export async function writeArchive(file: string, images: NodeJS.ReadableStream):
 /**
  * Reads which of Rollcall's images are in an archive, compressed or not.
  *
- * @returns their versions by their names: `webapp`
  * @throws CliError `FILE_UNFIT` where it is no such archive
  */
-export async function versionsIn(file: string): Promise<Map<string, string>> {
+export async function imagesIn(file: string): Promise<ArchivedImage[]> {
   try {
     const entries = await entriesOf(file);
     const files = new Map(entries.map(({ path, content }) => [path, content.toString('utf8')]));
     const images = v.parse(manifestFile, files.get('manifest.json'));
-    return new Map(
-      images.flatMap(({ Config, RepoTags }) => {
-        const config = v.parse(configFile, files.get(Config)).config ?? {};
-        return (RepoTags ?? []).flatMap((tag) => {
-          const name = ownName(tag);
-          const version = name === undefined ? undefined : versionOf(name, { id: Config, config });
-          return name === undefined || version === undefined ? [] : [[name, version] as const];
-        });
-      }),
-    );
+    return images.flatMap(({ Config, RepoTags }) => {
+      const { architecture, config } = v.parse(configFile, files.get(Config));
+      return RepoTags.flatMap((tag) => {
+        const name = ownName(tag);
+        const version = name === undefined ? undefined : versionOf(name, { id: Config, config });
+        return name === undefined || version === undefined ? [] : [{ name, tag, version, architecture }];
+      });
+    });
   } catch (cause) {
     const { syscall, message } = cause as NodeJS.ErrnoException;
     const problem =

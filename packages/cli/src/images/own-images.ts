@@ -6,12 +6,14 @@ import type { FinishedImage } from '../wrap/image.ts';
 export const TITLE = 'org.opencontainers.image.title';
 const VERSION = 'org.opencontainers.image.version';
 
-/**
- * What one of Rollcall's images is called after `rollcall/`; undefined for any other image. Podman lists it with
- * `localhost/` before that.
- */
+/** An image's name without the `localhost/` or `docker.io/` that Podman puts before it. */
+export function shortName(image: string): string {
+  return image.replace(/^(?:localhost|docker\.io(?:\/library)?)\//, '');
+}
+
+/** What one of Rollcall's images is called after `rollcall/`; undefined for any other image. */
 export function ownName(image: string): string | undefined {
-  return /^(?:localhost\/)?rollcall\/([a-z0-9][a-z0-9-]*)(?::latest)?$/.exec(image)?.[1];
+  return /^rollcall\/([a-z0-9][a-z0-9-]*)(?::latest)?$/.exec(shortName(image))?.[1];
 }
 
 /** Rollcall's version that an image is of; undefined for one that is built from ours, and has their labels. */

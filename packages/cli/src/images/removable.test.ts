@@ -33,3 +33,24 @@ it('finds the containers that keep an image, without the lock of this command', 
   ] as unknown as EngineContainer[];
   expect(usersOf(ownNames(images), images, containers)).toEqual(['rollcall-ha']);
 });
+
+it("recognizes Podman's docker.io names", () => {
+  const podman: EngineImage[] = [
+    { id: 'haproxy', names: ['docker.io/rollcall/haproxy:latest'], labels: labelsOf('rollcall/haproxy') },
+    { id: 'debian', names: ['docker.io/rollcall/debian:trixie'], labels: {} },
+    { id: 'empty', names: ['docker.io/rollcall/empty:latest'], labels: {} },
+  ];
+  const mirrored = { id: 'x', names: ['example.com/rollcall/os:latest'], labels: labelsOf('rollcall/os') };
+  expect(ownNames([...podman, mirrored])).toEqual(podman.flatMap(({ names }) => names));
+});
+
+it('removes kept tags, which a container only blocks if the image has no other name', () => {
+  const kept: EngineImage[] = [
+    { id: 'current', names: ['shop:2', 'rollcall-kept/0123456789ab:prod'], labels: {} },
+    { id: 'previous', names: ['docker.io/rollcall-kept/ba9876543210:prod'], labels: {} },
+  ];
+  const containers = kept.map(({ id }) => ({ name: id, imageId: id, labels: {} }) as EngineContainer);
+  const names = ownNames(kept);
+  expect(names).toEqual(['rollcall-kept/0123456789ab:prod', 'docker.io/rollcall-kept/ba9876543210:prod']);
+  expect(usersOf(names, kept, containers)).toEqual(['previous']);
+});

@@ -2,10 +2,13 @@ import { LOCK_LABEL } from '../cluster/lock.ts';
 import type { EngineContainer } from '../engine/engine.ts';
 import type { EngineImage } from '../engine/image-store.ts';
 import { MADE_FROM } from '../wrap/node-image.ts';
-import { ownName, versionOf } from './own-images.ts';
+import { ownName, shortName, versionOf } from './own-images.ts';
 
 /** Without labels: the bottom layer, and the one for an engine without any image. */
 const PLAIN = ['rollcall/debian:trixie', 'rollcall/empty:latest'];
+
+/** A tag that only keeps the image of a container or a release from being deleted. The image can be the user's. */
+const isKeptName = (name: string) => shortName(name).startsWith('rollcall-kept/');
 
 /** The names of the images that Rollcall has brought to an engine or made there. What people built from them is theirs. */
 export function ownNames(images: readonly EngineImage[]): string[] {
@@ -15,7 +18,7 @@ export function ownNames(images: readonly EngineImage[]): string[] {
       if (own !== undefined && versionOf(own, { id, config: { Labels: labels } }) !== undefined) return true;
       // As `rollcall up` names an image that it makes of another one; an image FROM that one has the label, too.
       const isWrapped = labels[MADE_FROM] !== undefined && /[:-]node$|(^|\/)rollcall-node:/.test(name);
-      return isWrapped || PLAIN.includes(name.replace(/^localhost\//, ''));
+      return isWrapped || isKeptName(name) || PLAIN.includes(shortName(name));
     }),
   );
 }
@@ -26,8 +29,13 @@ export function usersOf(
   images: readonly EngineImage[],
   containers: readonly EngineContainer[],
 ): string[] {
-  const named = images.filter((image) => image.names.some((name) => names.includes(name)));
-  const ids = new Set(named.map(({ id }) => id));
+  const isAffected = (image: EngineImage) => {
+    const removed = image.names.filter((name) => names.includes(name));
+    // A user's image that only loses a kept tag stays on the engine.
+    const staysWithUser = removed.every(isKeptName) && removed.length < image.names.length;
+    return removed.length > 0 && !staysWithUser;
+  };
+  const ids = new Set(images.filter(isAffected).map(({ id }) => id));
   return containers
     .filter(({ imageId, labels }) => ids.has(imageId) && labels[LOCK_LABEL] === undefined)
     .map(({ name }) => name);
