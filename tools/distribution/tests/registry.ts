@@ -6,20 +6,29 @@ storage: { filesystem: { rootdirectory: /registry } }
 http: { addr: ':${PORT}' }
 `;
 
+/** The user of a registry that requires a login. The password has characters that need care in `auth`. */
+export const LOGIN = { username: 'deploy', password: 'pä:ss?>~' } as const;
+const HTPASSWD = 'deploy:$2b$04$abcdefghijklmnopqrstuu.Yu5KgzFTJgMDDBN5ar6PGGpcm7DoQm';
+const AUTH = 'auth: { htpasswd: { realm: test, path: /htpasswd } }\n';
+
 /**
  * Starts Debian's docker-registry.
  *
  * @returns where it is for engines and programs of this machine, `127.0.0.1:PORT`: there it needs no certificate
  */
-export async function startRegistry(stage: Stage): Promise<string> {
+export async function startRegistry(stage: Stage, { requiresLogin = false } = {}): Promise<string> {
   const install = 'apt-get update && apt-get install --yes --no-install-recommends docker-registry';
   const container = await stage.run({
     image: await stage.image('registry', `FROM rollcall/os\nRUN ${install}\n`),
     cmd: ['docker-registry', 'serve', '/registry.yml'],
-    files: { '/registry.yml': CONFIGURATION },
+    files: { '/registry.yml': CONFIGURATION + (requiresLogin ? AUTH : ''), '/htpasswd': HTPASSWD },
     ports: [PORT],
   });
   const registry = `127.0.0.1:${container.port(PORT)}`;
-  await until('the registry to answer', async () => (await request(`http://${registry}/v2/`)).status === 200);
+  const status = requiresLogin ? 401 : 200;
+  await until(
+    'the registry to answer',
+    async () => (await request(`http://${registry}/v2/`)).status === status,
+  );
   return registry;
 }

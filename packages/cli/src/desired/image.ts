@@ -1,7 +1,12 @@
 import type { Engine } from '../engine/engine.ts';
 import { CliError } from '../errors.ts';
 import { type ImageHost, ownImage } from '../images/obtain.ts';
-import { ownName } from '../images/own-images.ts';
+import { ownName, shortName } from '../images/own-images.ts';
+import { tryPull } from '../images/pull.ts';
+
+const IMAGE_ID = /^(?:sha256:[0-9a-f]+|[0-9a-f]{12,64})$/;
+/** The names that Rollcall gives to images on an engine. On Docker Hub, anyone could own them. */
+const LOCAL_NAME = /^rollcall(?:\/|-kept\/|-node:)/;
 
 /**
  * The ID of an image that nodes can be made from as it is.
@@ -16,12 +21,28 @@ export async function requireNodeImage(engine: Engine, image: string, host: Imag
   });
 }
 
-/** The ID of any image; one of Rollcall's is obtained where the engine has none. @throws CliError `IMAGE_ABSENT` */
+/**
+ * The ID of an image, which is pulled if the engine does not have it. Rollcall's own are pulled or built.
+ *
+ * @throws CliError `IMAGE_ABSENT`, with the registry's reason
+ */
 export async function requireImage(engine: Engine, image: string, host: ImageHost): Promise<string> {
   if (ownName(image) !== undefined) return await ownImage(engine, image, host);
-  const id = await engine.imageId(image);
-  if (id !== undefined) return id;
-  throw new CliError('IMAGE_ABSENT', `the engine at ${engine.host} has no image "${image}"`, {
-    advice: `Build it, or get it with \`docker pull ${image}\`.`,
-  });
+  const present = await engine.imageId(image);
+  if (present !== undefined) return present;
+  const absent = (advice: readonly string[]) =>
+    new CliError('IMAGE_ABSENT', `the engine at ${engine.host} has no image "${image}"`, { advice });
+  if (IMAGE_ID.test(image) || LOCAL_NAME.test(shortName(image))) {
+    throw absent(['It is not pulled, because this name only has a meaning on one engine. Build or load it.']);
+  }
+  const problem = await tryPull(engine, image, host.stderr);
+  if (problem !== undefined) {
+    throw absent([
+      problem,
+      'Check the name, build the image, or run `docker login` if its registry is private.',
+    ]);
+  }
+  const pulled = await engine.imageId(image);
+  if (pulled === undefined) throw absent(['It was pulled, but then removed.']);
+  return pulled;
 }

@@ -84,7 +84,7 @@ describe('an image of Rollcall', () => {
     const carrying = { imageSources, stderr: { write: (text: string) => told.push(text) } };
     vi.stubEnv('ROLLCALL_REGISTRY', 'registry.example.com');
     expect(await ownImage(engine, webapp, carrying)).toBe('built');
-    expect(told[0]).toContain(`could not pull ${published}: not found`);
+    expect(told.join('')).toContain(`could not pull ${published}: not found`);
     await expect(ownImage(engine, 'rollcall/absent', carrying)).rejects.toThrow('no image "rollcall/absent"');
   });
 

@@ -4,6 +4,7 @@ import type { Host } from '../host.ts';
 import { Progress } from '../terminal/progress.ts';
 import { VERSION } from '../version.ts';
 import { isInUse, ownName, versionOf } from './own-images.ts';
+import { tryPull } from './pull.ts';
 import { registryIn } from './registry.ts';
 
 /** What obtaining an image needs of a command. */
@@ -41,10 +42,8 @@ export async function obtainImage(engine: Engine, image: string, host: ImageHost
   const name = ownName(image) ?? image;
   const present = await engine.finishedImage(image);
   if (present && versionOf(name, present) === VERSION) return present.id;
-  const progress = new Progress(host.stderr);
   const problems: string[] = [];
-  const id =
-    (await pull(engine, name, progress, problems)) ?? (await build(engine, name, host, progress, problems));
+  const id = (await pull(engine, name, host, problems)) ?? (await build(engine, name, host, problems));
   if (id !== undefined) return id;
   throw new CliError(
     'IMAGE_ABSENT',
@@ -63,18 +62,15 @@ export async function obtainImage(engine: Engine, image: string, host: ImageHost
 async function pull(
   engine: Engine,
   name: string,
-  progress: Progress,
+  { stderr }: ImageHost,
   problems: string[],
 ): Promise<string | undefined> {
   const registry = registryIn(process.env);
   if (registry === undefined) return undefined;
   const reference = `${registry}/rollcall/${name}:${VERSION}`;
-  try {
-    await engine.pullImage(reference, () => progress.waiting(reference));
-  } catch (error) {
-    progress.end();
-    if (!(error instanceof CliError && error.code === 'ENGINE_FAILED')) throw error;
-    problems.push(`${error.message}.`);
+  const problem = await tryPull(engine, reference, stderr);
+  if (problem !== undefined) {
+    problems.push(problem);
     return undefined;
   }
   const pulled = await engine.finishedImage(reference);
@@ -82,7 +78,6 @@ async function pull(
   const isRight = version === VERSION;
   if (isRight) await engine.tagImage(reference, `rollcall/${name}`);
   await engine.removeImage(reference);
-  progress.note(`pulled ${reference}`);
   if (isRight) return pulled?.id;
   problems.push(
     `${reference} is ${version === undefined ? `not rollcall/${name}` : `of version ${version}`}.`,
@@ -95,7 +90,6 @@ async function build(
   engine: Engine,
   name: string,
   { stderr, imageSources }: ImageHost,
-  progress: Progress,
   problems: readonly string[],
 ): Promise<string | undefined> {
   if (imageSources === undefined) return undefined;
@@ -106,6 +100,7 @@ async function build(
   stderr.write(
     `  the engine has no ${image} of version ${VERSION}: building it, which takes minutes at first\n`,
   );
+  const progress = new Progress(stderr);
   await engine.buildCarried(imageSources, image, (step) => progress.note(step));
   progress.note(`built ${image}`);
   return await engine.imageId(image);

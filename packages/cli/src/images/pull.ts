@@ -1,0 +1,56 @@
+import type { ProgressEvent } from '@rollcall/docker';
+import type { Engine } from '../engine/engine.ts';
+import { CliError } from '../errors.ts';
+import type { Output } from '../host.ts';
+import { Progress } from '../terminal/progress.ts';
+
+/**
+ * Pulls an image and reports the progress.
+ *
+ * @returns why the engine or the registry rejected the pull, as a sentence; undefined on success
+ * @throws CliError `ENGINE_ABSENT`
+ */
+export async function tryPull(
+  engine: Engine,
+  reference: string,
+  stderr: Output,
+): Promise<string | undefined> {
+  const progress = new Progress(stderr);
+  const download = new Download();
+  const what = `the pull of ${reference}`;
+  progress.waiting(what);
+  try {
+    await engine.pullImage(reference, (event?: ProgressEvent) => {
+      // Without a terminal, each update would be another line in a log.
+      if (!stderr.isTTY || !event) return;
+      download.add(event);
+      progress.waiting(download.text === undefined ? what : `${download.text} of ${reference}`);
+    });
+  } catch (error) {
+    progress.end();
+    if (error instanceof CliError && error.code === 'ENGINE_FAILED') return `${error.message}.`;
+    throw error;
+  }
+  progress.note(`pulled ${reference}`);
+  return undefined;
+}
+
+/** Adds up the layers of a pull. The total grows, because the engine reports a layer's size when it starts on it. */
+class Download {
+  readonly #layers = new Map<string, { current: number; total: number }>();
+
+  add({ id = '', status, progressDetail }: ProgressEvent): void {
+    const { current = 0, total = 0 } = progressDetail ?? {};
+    const layer = this.#layers.get(id);
+    if (status === 'Downloading' && total > 0) this.#layers.set(id, { current, total });
+    else if (layer && status === 'Download complete') layer.current = layer.total;
+  }
+
+  /** `12/48 MB`; undefined until a download has started. */
+  get text(): string | undefined {
+    const layers = [...this.#layers.values()];
+    const megabytes = (key: 'current' | 'total') =>
+      Math.ceil(layers.reduce((sum, layer) => sum + layer[key], 0) / 1e6);
+    return layers.length === 0 ? undefined : `${megabytes('current')}/${megabytes('total')} MB`;
+  }
+}
