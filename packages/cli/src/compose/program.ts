@@ -28,7 +28,7 @@ export class Compose {
     for (const program of PROGRAMS) {
       const version = await versionOf(program, signal);
       const command = program.join(' ');
-      if (Number.parseInt(version ?? '', 10) >= FIRST_MAJOR) return new Compose(program, files, signal);
+      if (version !== undefined && !isTooOld(version)) return new Compose(program, files, signal);
       tried.push(version === undefined ? `there is no \`${command}\`` : `\`${command}\` is ${version}`);
     }
     throw new CliError('COMPOSE_ABSENT', `this needs Docker Compose 2 or newer: ${tried.join(', ')}`, {
@@ -74,6 +74,12 @@ export class Compose {
   }
 }
 
+/** A build from source or by a distribution can report `dev` or a commit. Compose 1 always reports its number. */
+function isTooOld(version: string): boolean {
+  const [, major] = /^(\d+)\./.exec(version) ?? [];
+  return major !== undefined && Number(major) < FIRST_MAJOR;
+}
+
 /** Undefined where it does not run. */
 async function versionOf(
   [file, ...plugin]: readonly [string, ...string[]],
@@ -81,7 +87,7 @@ async function versionOf(
 ): Promise<string | undefined> {
   try {
     const { stdout } = await promisify(execFile)(file, [...plugin, 'version', '--short'], { signal });
-    return stdout.trim().replace(/^v/, '');
+    return stdout.trim().replace(/^v/, '') || undefined;
   } catch {
     signal.throwIfAborted();
     return undefined;
