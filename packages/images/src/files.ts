@@ -20,8 +20,15 @@ export async function readFiles(folder: string): Promise<Map<string, ContextFile
     await Promise.all(
       paths.map(async (path): Promise<[string, ContextFile]> => {
         const [content, { mode }] = await Promise.all([readFile(path), stat(path)]);
-        return [relative(folder, path).split(sep).join('/'), { content, mode: mode & 0o100 ? 0o755 : 0o644 }];
+        const isExecutable = (mode & 0o100) !== 0 || isProgram(content);
+        return [relative(folder, path).split(sep).join('/'), { content, mode: isExecutable ? 0o755 : 0o644 }];
       }),
     ),
   );
+}
+
+/** A script or an ELF binary. Windows has no execute bit to go by. */
+function isProgram(content: Buffer): boolean {
+  const start = content.toString('latin1', 0, 4);
+  return start.startsWith('#!') || start === '\x7fELF';
 }

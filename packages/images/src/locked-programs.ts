@@ -1,4 +1,4 @@
-import { execFile } from 'node:child_process';
+import { exec } from 'node:child_process';
 import { mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
@@ -24,8 +24,9 @@ export async function installLocked(manifests: Files, cpu: string, to: string): 
   const half = await mkdtemp(`${to}-`);
   try {
     for (const [name, { content }] of manifests) await writeFile(join(half, name), content);
-    const options = ['--os=linux', `--cpu=${cpu}`, '--no-bin-links', '--ignore-scripts', '--no-audit'];
-    await promisify(execFile)('npm', ['ci', ...options], { cwd: half });
+    // Uses a shell, because npm is a batch file on Windows. The CPU's name comes from the engine, so it stays out of it.
+    const env = { ...process.env, npm_config_cpu: cpu };
+    await promisify(exec)('npm ci --os=linux --no-bin-links --ignore-scripts --no-audit', { cwd: half, env });
     await rename(half, to);
   } catch (cause) {
     await rm(half, { recursive: true, force: true });

@@ -1,5 +1,5 @@
 import { readdir } from 'node:fs/promises';
-import { dirname, join, relative, resolve } from 'node:path';
+import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import type { ContextFile } from '@rollcall/images';
 import type { BuildOptions, OutputFile, Plugin } from 'esbuild';
 import { ImageBuilderError } from './errors.ts';
@@ -33,7 +33,7 @@ export async function bundleModule(folder: string): Promise<Files> {
  */
 export async function bundleRole(folder: string, modules: readonly string[]): Promise<Files> {
   const { name, version, license } = await readPackageJson(folder);
-  const entryPoints = (await builtEntryPoints(folder, name)).filter((path) => path.endsWith('/index.js'));
+  const entryPoints = (await builtEntryPoints(folder, name)).filter((path) => basename(path) === 'index.js');
   const manifest = { name, version, license, type: 'module' };
   return new Map([...jsonFile('package.json', manifest), ...(await bundle(entryPoints, modules, '.'))]);
 }
@@ -45,7 +45,7 @@ export async function bundleRole(folder: string, modules: readonly string[]): Pr
  */
 export async function bundleProgram(folder: string): Promise<Files> {
   const { name } = await readPackageJson(folder);
-  const entryPoints = (await builtEntryPoints(folder, name)).filter((path) => path.endsWith('/main.js'));
+  const entryPoints = (await builtEntryPoints(folder, name)).filter((path) => basename(path) === 'main.js');
   return await bundle(entryPoints, OPTIONAL_PARTS, '.', {
     chunkNames: '[name]-[hash]',
     // What CommonJS packages have, and ES modules do not.
@@ -96,7 +96,8 @@ async function bundle(
   // Only loaded where something is bundled: an image without modules or a role needs none of it.
   const { build } = await import('esbuild');
   const { outputFiles } = await build({ ...optionsFor(entryPoints, external), ...more, write: false });
-  return new Map(outputFiles.map((file) => [join(outdir, relative('/', file.path)), plainFile(file)]));
+  const contextPath = (path: string) => join(outdir, relative('/', path)).replaceAll(sep, '/');
+  return new Map(outputFiles.map((file) => [contextPath(file.path), plainFile(file)]));
 }
 
 /**

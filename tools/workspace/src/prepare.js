@@ -12,19 +12,9 @@ const { npm_config_global_prefix: prefix = '', _PACOTE_NO_PREPARE_: isInstalling
 // npm first installs what this needs, which is no time to run it, and then runs it.
 if (!isInstalling) {
   undoGlobalInstall();
-  if (!existsSync('node_modules/.bin/nx')) run('npm', 'ci');
-  run(
-    'npx',
-    'nx',
-    'run-many',
-    '-t',
-    'build',
-    '-p',
-    'packages/*',
-    '@rollcall/engine',
-    '@rollcall/image-builder',
-  );
-  run('node', 'tools/image-builder/dist/main.js', 'installable');
+  if (!existsSync('node_modules/.bin/nx')) run('npm ci');
+  run('npx nx run-many -t build -p "packages/*" @rollcall/engine @rollcall/image-builder');
+  run('node tools/image-builder/dist/main.js installable');
 }
 
 /**
@@ -40,9 +30,13 @@ function undoGlobalInstall() {
   }
 }
 
-/** @param {[string, ...string[]]} command */
-function run(...[command, ...args]) {
+/**
+ * Uses a shell, because npm and npx are batch files on Windows.
+ *
+ * @param {string} command valid for both sh and cmd.exe
+ */
+function run(command) {
   const env = { ...process.env, npm_config_global: 'false' };
-  const { status } = spawnSync(command, args, { env, stdio: 'inherit' });
+  const { status } = spawnSync(command, { shell: true, env, stdio: 'inherit' });
   if (status !== 0) process.exit(status ?? 1);
 }
