@@ -49,6 +49,21 @@ export class Composition {
     return await this.#programs.rollcall(...words);
   }
 
+  /** Changes the compose file, and runs `rollcall deploy --compose`. @returns its stdout and stderr */
+  async deployWith(changes: Changes): Promise<string> {
+    const { define, files, rollcallWithProgress } = this.#programs;
+    await define({}, changes);
+    return await rollcallWithProgress(
+      'deploy',
+      '--compose',
+      ...files,
+      '--watch',
+      '1',
+      '--ready-limit',
+      '600',
+    );
+  }
+
   /** Sets variables of the web nodes in the compose file, and replaces them by `rollcall deploy --compose`. */
   async deploy(environment: Readonly<Record<string, string>>): Promise<string> {
     const { define, files, rollcall } = this.#programs;
@@ -100,7 +115,7 @@ export class Composition {
 
   async close(): Promise<void> {
     try {
-      await this.#programs.compose('down', '--remove-orphans', '--timeout', '10');
+      await this.#programs.compose('down', '--remove-orphans', '--volumes', '--timeout', '10');
     } finally {
       await this.stage.close();
     }
@@ -117,11 +132,15 @@ export class Composition {
   }
 }
 
+/** Service -> keys to add to its definition. */
+type Changes = Readonly<Record<string, object>>;
+
 interface Programs {
   readonly compose: Program;
   readonly rollcall: Program;
+  readonly rollcallWithProgress: Program;
   /** Sets variables of the web nodes in the compose file. */
-  readonly define: (environment: Readonly<Record<string, string>>) => Promise<void>;
+  readonly define: (environment: Readonly<Record<string, string>>, changes?: Changes) => Promise<void>;
   readonly files: readonly string[];
 }
 
@@ -134,9 +153,11 @@ async function programsFor(stage: Stage, env: Readonly<Record<string, string>>):
   const override = join(folder, 'override.json');
   const labelled = { labels: stage.labels };
   const haproxy = { ...labelled, ...LONG_DRAIN };
-  const define: Programs['define'] = async (variables) => {
+  const define: Programs['define'] = async (variables, changes = {}) => {
     const webapp = { ...haproxy, environment: { ...LONG_DRAIN.environment, ...variables } };
-    const services = { haproxy, webapp };
+    const services: Record<string, object> = { haproxy, webapp };
+    for (const [name, keys] of Object.entries(changes))
+      services[name] = { ...(services[name] ?? labelled), ...keys };
     await writeFile(override, JSON.stringify({ services, networks: { default: labelled } }));
   };
   await define({});
@@ -159,6 +180,14 @@ async function programsFor(stage: Stage, env: Readonly<Record<string, string>>):
   return {
     compose: (...args) => run(program, ['-p', stage.id, ...files, ...args]),
     rollcall: (...args) => run(process.execPath, [ROLLCALL, ...args, '--cluster', stage.id]),
+    rollcallWithProgress: async (...args) => {
+      const { stdout, stderr } = await promisify(execFile)(
+        process.execPath,
+        [ROLLCALL, ...args, '--cluster', stage.id],
+        options,
+      );
+      return stderr + stdout;
+    },
     define,
     files,
   };

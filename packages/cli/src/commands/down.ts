@@ -26,7 +26,7 @@ export const down = defineCommand({
   about: 'stop and remove a cluster, or one of its services',
   more:
     'It removes only the containers and the network that `rollcall` created. Containers that you added keep running, ' +
-    'and images stay. Volumes are kept and listed, unless you pass --volumes.\n' +
+    'and your images stay. Volumes are kept and listed, unless you pass --volumes.\n' +
     'With --service, it drains and removes the nodes of that service, and releases its routes. ' +
     'To keep the routes, use `rollcall scale 0 --service NAME` instead.',
   options: {

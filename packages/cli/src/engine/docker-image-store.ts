@@ -1,7 +1,14 @@
-import { archiveOf, type Docker, progressError, pullImage, statusOf } from '@rollcall/docker';
+import {
+  archiveOf,
+  type Docker,
+  type ProgressEvent,
+  progressError,
+  pullImage,
+  statusOf,
+} from '@rollcall/docker';
 import type { DesiredContainer, Environment } from '../cluster/container.ts';
-import { mountPath } from '../cluster/mounts.ts';
 import { LOCK_LABEL } from '../cluster/lock.ts';
+import { mountPath } from '../cluster/mounts.ts';
 import { CliError } from '../errors.ts';
 import { keptName } from '../retention/kept-name.ts';
 import { buildFrom, containerHasScandir, hasScandir } from '../wrap/docker-images.ts';
@@ -97,7 +104,7 @@ export class DockerImageStore implements ImageStore {
     return found && { id: found.Id, config: found.Config };
   }
 
-  async pullImage(reference: string, onProgress: () => void): Promise<void> {
+  async pullImage(reference: string, onProgress: (event: ProgressEvent) => void): Promise<void> {
     const what = `pull ${reference}`;
     const stream = await this.ask(what, pullImage(this.docker, reference));
     const problem = await this.ask(what, progressError(this.docker, stream, onProgress));
@@ -175,7 +182,12 @@ export class DockerImageStore implements ImageStore {
     if (container && (await this.runsImage(container.Id, spec.image))) await this.tagImage(spec.image, kept);
     else if (container) {
       // With every label that the existing container may have.
-      const own = createOptions(cluster, { ...desired, slot: container.Id, isPlaceholder: true });
+      const labelled = { ...desired, slot: container.Id, isPlaceholder: true as const };
+      const own = createOptions(cluster, labelled, {
+        image: container.Config,
+        log: { Type: '' },
+        writableDirectories: [],
+      });
       const recovering = recoverImage(this.docker, container, own, splitName(kept));
       await this.ask(`recover the deleted image of ${container.Name.slice(1)}`, recovering);
     }

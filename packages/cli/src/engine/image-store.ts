@@ -1,3 +1,4 @@
+import type { ProgressEvent } from '@rollcall/docker';
 import type { DesiredContainer, Environment } from '../cluster/container.ts';
 import type { FinishedImage } from '../wrap/image.ts';
 import type { Recipe } from '../wrap/recipe.ts';
@@ -57,7 +58,7 @@ export interface ImageStore {
    *
    * @param onProgress called at each sign that it is on its way
    */
-  pullImage(reference: string, onProgress: () => void): Promise<void>;
+  pullImage(reference: string, onProgress: (event: ProgressEvent) => void): Promise<void>;
   /** Gives an image one more name, which another image may have had. */
   tagImage(image: string, name: string): Promise<void>;
   /** Takes a name from an image, and removes it where that was the last one. Does nothing where it is gone. */

@@ -20,9 +20,9 @@ export async function tryPull(
   const what = `the pull of ${reference}`;
   progress.waiting(what);
   try {
-    await engine.pullImage(reference, (event?: ProgressEvent) => {
+    await engine.pullImage(reference, (event) => {
       // Without a terminal, each update would be another line in a log.
-      if (!stderr.isTTY || !event) return;
+      if (!stderr.isTTY) return;
       download.add(event);
       progress.waiting(download.text === undefined ? what : `${download.text} of ${reference}`);
     });

@@ -1,6 +1,7 @@
 import { LOCK_LABEL } from '../cluster/lock.ts';
 import type { EngineContainer } from '../engine/engine.ts';
 import type { EngineImage } from '../engine/image-store.ts';
+import { parseKeptName } from '../retention/kept-name.ts';
 import { MADE_FROM } from '../wrap/node-image.ts';
 import { ownName, shortName, versionOf } from './own-images.ts';
 
@@ -8,7 +9,7 @@ import { ownName, shortName, versionOf } from './own-images.ts';
 const PLAIN = ['rollcall/debian:trixie', 'rollcall/empty:latest'];
 
 /** A tag that only keeps the image of a container or a release from being deleted. The image can be the user's. */
-const isKeptName = (name: string) => shortName(name).startsWith('rollcall-kept/');
+const isKeptName = (name: string) => parseKeptName(name) !== undefined;
 
 /** The names of the images that Rollcall has brought to an engine or made there. What people built from them is theirs. */
 export function ownNames(images: readonly EngineImage[]): string[] {

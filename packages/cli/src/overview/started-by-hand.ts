@@ -1,5 +1,5 @@
 /** Nodes that were started without this command: by `docker run`, or by Docker Compose. */
-import { settings } from '@rollcall/handler';
+import { STATUS_FILE, settings } from '@rollcall/handler';
 import * as v from 'valibot';
 import { type Cluster, clusterAbsent, readCluster } from '../cluster/cluster.ts';
 import { type FoundContainer, isLive } from '../cluster/container.ts';
@@ -76,6 +76,7 @@ class NodesByHand {
     if (!creation) return undefined;
     const { hostname, env } = creation;
     const compose = composeOriginOf(labels);
+    if (compose && (await this.#isCompletedJob(container))) return undefined;
     const silent: FoundContainer = {
       ...{
         id,
@@ -101,6 +102,12 @@ class NodesByHand {
     const found: FoundContainer = { ...silent, node, role: role === 'balancer' ? role : 'backend', service };
     if (found.role === 'balancer' || service !== undefined) this.#reported.set(id, found);
     return found;
+  }
+
+  /** A job, such as a migration, runs a command in the app's image instead of a node, and so never writes a status. */
+  async #isCompletedJob({ id, state }: EngineContainer): Promise<boolean> {
+    if (state !== 'exited' || (await this.#engine.readFile(id, STATUS_FILE)) !== undefined) return false;
+    return (await this.#engine.life(id)).exitCode === 0;
   }
 
   #isNode(imageId: string): Promise<boolean> {

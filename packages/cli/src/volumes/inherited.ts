@@ -8,7 +8,7 @@ import { isAnonymous, type Mount } from '../cluster/mounts.ts';
  * @returns path in the container -> NAME:PATH
  */
 export function inheritedVolumes(
-  { node, role, slot, spec }: DesiredContainer,
+  { node, role, slot, spec, imageId }: DesiredContainer,
   imageVolumes: readonly string[],
   containers: readonly FoundContainer[],
 ): Record<string, string> {
@@ -16,12 +16,15 @@ export function inheritedVolumes(
     .filter((each) => (role === 'balancer' ? each.node === node : each.slot === slot))
     // An interrupted update leaves several. Later entries win below: one that runs, else the oldest.
     .sort((a, b) => Number(isLive(a)) - Number(isLive(b)) || b.createdAt.getTime() - a.createdAt.getTime());
-  const isWanted = ({ path }: Mount) => {
+  const isWanted = ({ path }: Mount, predecessor: FoundContainer) => {
     const configured = spec.volumes?.[path];
-    return configured === undefined ? imageVolumes.includes(path) : configured === path;
+    if (configured !== undefined) return configured === path;
+    // The engine cannot list the volumes of an image that it has deleted, but the predecessor shows them.
+    const isOfSameImage = predecessor.imageId === imageId && predecessor.spec?.volumes?.[path] === undefined;
+    return spec.tmpfs?.[path] === undefined && (imageVolumes.includes(path) || isOfSameImage);
   };
-  const volumes = predecessors
-    .flatMap(({ mounts }) => mounts)
-    .filter((each) => isAnonymous(each) && isWanted(each));
+  const volumes = predecessors.flatMap((each) =>
+    each.mounts.filter((mount) => isAnonymous(mount) && isWanted(mount, each)),
+  );
   return Object.fromEntries(volumes.map(({ source, path }) => [path, `${source}:${path}`]));
 }
