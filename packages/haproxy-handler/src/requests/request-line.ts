@@ -5,8 +5,9 @@ import * as v from 'valibot';
  * all where the access log is on.
  */
 
-/** Short, as every request pays for it. */
-export const REQUEST_LOG_FORMAT = '%ci %HM %HP: %ST from %[var(txn.backend)]/%s after %Ta ms, %B bytes, %tsc';
+/** Short, as every request pays for it. A compressed response takes a second hop, and its server reads `loop:NODE`. */
+export const REQUEST_LOG_FORMAT =
+  '%ci %HM %HP: %ST from %[var(txn.backend)]/%s%{-M}[var(txn.via)] after %Ta ms, %B bytes, %tsc';
 
 const SHORT =
   /^(?<client>\S+) (?<method>\S+) (?<path>.*): (?<status>-?\d+) from (?<service>\S*)\/(?<node>\S+) after (?<ms>-?\d+) ms, (?<bytes>\d+) bytes, \S+$/s;
@@ -54,7 +55,7 @@ export function parseRequestLine(line: string): EndedRequest | undefined {
   if (!parsed.success) return undefined;
   const { service: backend, node, ...rest } = parsed.output;
   // HAProxy's own words begin so: `<NOSRV>`.
-  return { ...rest, backend, node: /^(<|loop$)/.test(node) ? '' : node };
+  return { ...rest, backend, node: /^(<|loop$)/.test(node) ? '' : node.replace(/^loop:/, '') };
 }
 
 function parseJson(line: string): unknown {

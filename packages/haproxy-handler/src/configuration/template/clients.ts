@@ -66,6 +66,8 @@ export const clients = `frontend clients from http
   http-request set-var(txn.agent) req.hdr(user-agent)
   http-response set-var-fmt(txn.node) %s
   http-response set-var(txn.node) res.hdr(rollcall-node) if { var(txn.compress) -m found }
+  # HAProxy's own 502 and 504 skip the rules above.
+  http-after-response set-var(txn.node,ifnotexists) srv_name
 {{#if accessLogQueries}}
   http-request set-var(txn.query) query
 {{/if}}

@@ -27,6 +27,7 @@ backend rollcall:compressed from http
   compression algo gzip
   compression type text/ application/json application/javascript application/xml image/svg+xml
   http-request set-header rollcall-backend %[var(txn.backend)]
+  http-response set-var-fmt(txn.via) :%[res.hdr(rollcall-node)]
   http-reuse never
   server loop abns@rollcall-compressed send-proxy-v2
 
