@@ -58,9 +58,10 @@ test('an anonymous volume goes to the successor, and a changed database is named
   expect(output).toContain('Warning: db differs from the Compose file and was not replaced.');
   expect(await composition.ids('db')).toEqual(db);
   expect(await composition.exec('webapp', 'cat', '/var/tmp/note')).toBe('kept');
-  // Compose accepts the container as its own.
-  const nodes = await composition.ids('webapp');
-  expect(await composition.scale(1)).toEqual(nodes);
+  // Compose hands the volume on in turn when it recreates the container.
+  await composition.compose('up', '--detach', '--force-recreate', '--no-deps', 'webapp');
+  await composition.untilAnswering(await composition.ids('webapp'));
+  expect(await composition.exec('webapp', 'cat', '/var/tmp/note')).toBe('kept');
 });
 
 test('a container that Docker marks unhealthy does not replace a healthy one', async () => {

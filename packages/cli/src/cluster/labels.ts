@@ -47,15 +47,25 @@ const labels = v.object({
   [PLACEHOLDER_LABEL]: v.exactOptional(v.string()),
 });
 
+/** The labels that all nodes of one service have in common, or all balancers. */
+export function identityLabels(
+  cluster: string,
+  { role, spec }: Pick<DesiredContainer, 'role' | 'spec'>,
+): Record<string, string> {
+  return {
+    [CLUSTER_LABEL]: cluster,
+    [ROLE_LABEL]: role,
+    ...(spec.service !== undefined && { [SERVICE_LABEL]: spec.service }),
+  };
+}
+
 export function labelsOf(
   cluster: string,
   { node, role, spec, slot, isPlaceholder }: Omit<DesiredContainer, 'imageId'>,
 ): Record<string, string> {
   return {
-    [CLUSTER_LABEL]: cluster,
+    ...identityLabels(cluster, { role, spec }),
     [NODE_LABEL]: node,
-    [ROLE_LABEL]: role,
-    ...(spec.service !== undefined && { [SERVICE_LABEL]: spec.service }),
     [SPEC_LABEL]: JSON.stringify(spec),
     ...(slot !== undefined && { [SLOT_LABEL]: slot }),
     ...(isPlaceholder && { [PLACEHOLDER_LABEL]: 'true' }),

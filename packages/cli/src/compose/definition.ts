@@ -84,6 +84,13 @@ export function dependenciesOf(services: readonly string[], project: ProjectDefi
   return [...ordered.values()].filter(({ service }) => !services.includes(service));
 }
 
+/** Whether another service waits for this one to complete, as for a migration. */
+export function isJob(service: string, { services }: Pick<ProjectDefinition, 'services'>): boolean {
+  return Object.values(services).some(
+    ({ depends_on }) => depends_on?.[service]?.condition === 'service_completed_successfully',
+  );
+}
+
 /** What only takes effect when Compose itself starts a container of a service; undefined when there is nothing. */
 export function needsComposeToStart(service: string, project: ProjectDefinition): string | undefined {
   const definition = project.services[service] ?? {};

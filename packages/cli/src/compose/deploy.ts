@@ -67,8 +67,7 @@ export async function deployComposed(options: ComposeDeploy, host: Host): Promis
     await additions.removeUnstarted();
   }
   work.progress.print(keptVolumesText(unusedVolumes(found.containers, (await read()).all)));
-  const others = Object.keys(definition.services).filter((service) => !services.includes(service));
-  for (const warning of await driftWarnings(others, compose, work))
+  for (const warning of await driftWarnings(services, definition, compose, work))
     work.progress.print(`Warning: ${warning}\n`);
   return plans
     .map((plan) => resultText(rollouts.find(({ service }) => service === plan.service) ?? plan))

@@ -1,4 +1,6 @@
 import type { Work } from '../cluster/work.ts';
+import { CliError } from '../errors.ts';
+import { isJob, type ProjectDefinition } from './definition.ts';
 import { composedContainers } from './origin.ts';
 import type { Compose } from './program.ts';
 
@@ -9,18 +11,29 @@ import type { Compose } from './program.ts';
  * @returns a warning for each
  */
 export async function driftWarnings(
-  services: readonly string[],
+  deployed: readonly string[],
+  project: ProjectDefinition,
   compose: Compose,
   work: Work,
 ): Promise<string[]> {
-  const cluster = await work.read();
-  const existing = services.filter((service) => composedContainers([service], cluster).length > 0);
-  const plan = existing.length > 0 ? await compose.dryRun(existing, work.name, work.engine.variables) : '';
+  const services = Object.keys(project.services);
+  const others = services.filter((service) => !deployed.includes(service) && !isJob(service, project));
+  if (others.length === 0) return [];
+  let plan: string;
+  try {
+    // With all services, because some versions of Compose hash `depends_on` without the services that are left out.
+    plan = await compose.dryRun(services, work.name, work.engine.variables);
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error;
+    return [`${others.join(', ')} could not be compared with the Compose file: ${error.message}.`];
+  }
   const recreated = new Set([...plan.matchAll(/Container (\S+)\s+Recreate\b/g)].map(([, name]) => name));
-  return services.flatMap((service) => {
+  const cluster = await work.read();
+  return others.flatMap((service) => {
+    const containers = composedContainers([service], cluster);
     const command = `\`docker compose up -d --no-deps ${service}\``;
-    if (!existing.includes(service)) return [`${service} has no container. ${command} starts it.`];
-    if (!composedContainers([service], cluster).some(({ name }) => recreated.has(name))) return [];
+    if (containers.length === 0) return [`${service} has no container. ${command} starts it.`];
+    if (!containers.some(({ name }) => recreated.has(name))) return [];
     return [
       `${service} differs from the Compose file and was not replaced. ${command} replaces it, with downtime.`,
     ];

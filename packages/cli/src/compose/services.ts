@@ -3,7 +3,7 @@ import type { Cluster } from '../cluster/cluster.ts';
 import { type ContainerState, type FoundContainer, liveBalancers } from '../cluster/container.ts';
 import { containersOf } from '../cluster/labels.ts';
 import { CliError } from '../errors.ts';
-import { type ProjectDefinition, whyOnlyOne } from './definition.ts';
+import { isJob, type ProjectDefinition, whyOnlyOne } from './definition.ts';
 import { composeOriginOf } from './origin.ts';
 
 /** Includes those that keep ending: a new definition may be what they need. */
@@ -34,12 +34,9 @@ export function chooseServices(
   { services: definitions }: ProjectDefinition,
   { name, containers }: Pick<Cluster, 'name' | 'containers'>,
 ): readonly string[] {
-  const isJob = (service: string) =>
-    Object.values(definitions).some(
-      ({ depends_on }) => depends_on?.[service]?.condition === 'service_completed_successfully',
-    );
   const hasApp = (service: string) =>
-    !isJob(service) && runningNodes(service, containers).some(({ role }) => role === 'backend');
+    !isJob(service, { services: definitions }) &&
+    runningNodes(service, containers).some(({ role }) => role === 'backend');
   const chosen = wanted.length > 0 ? [...new Set(wanted)] : Object.keys(definitions).filter(hasApp);
   const up = `docker compose -p ${name} up -d`;
   if (chosen.length === 0) {

@@ -7,6 +7,7 @@ import {
   statusOf,
 } from '@rollcall/docker';
 import type { DesiredContainer, Environment } from '../cluster/container.ts';
+import { identityLabels } from '../cluster/labels.ts';
 import { LOCK_LABEL } from '../cluster/lock.ts';
 import { mountPath } from '../cluster/mounts.ts';
 import { CliError } from '../errors.ts';
@@ -29,7 +30,7 @@ import { recoverImage } from './recover-image.ts';
 
 const EMPTY_IMAGE = 'rollcall/empty';
 /** How older engines list a dangling image. */
-const NO_NAME = '<none>:<none>';
+const NO_NAME = '<none>';
 
 /** The images of a Docker engine, or of one that speaks its API. */
 export class DockerImageStore implements ImageStore {
@@ -135,9 +136,10 @@ export class DockerImageStore implements ImageStore {
 
   async images(): Promise<ListedImage[]> {
     const all = await this.ask('list its images', this.docker.listImages());
-    return all.map(({ Id, RepoTags, Labels, Created }) => ({
+    return all.map(({ Id, RepoTags, RepoDigests, Labels, Created }) => ({
       id: Id,
-      names: (RepoTags ?? []).filter((name) => name !== NO_NAME),
+      names: (RepoTags ?? []).filter((name) => !name.startsWith(NO_NAME)),
+      hasDigest: (RepoDigests ?? []).some((name) => !name.startsWith(NO_NAME)),
       labels: Labels ?? {},
       createdAt: new Date(Created * 1000),
     }));
@@ -178,7 +180,9 @@ export class DockerImageStore implements ImageStore {
   async #substitute(cluster: string, desired: DesiredContainer): Promise<string> {
     const { imageId, spec } = desired;
     const kept = keptName(cluster, imageId);
-    const container = (await this.imageId(kept)) === undefined && (await this.#containerOf(imageId));
+    // A container of another service would pass its own variables on to the recovered image.
+    const peers = identityLabels(cluster, desired);
+    const container = (await this.imageId(kept)) === undefined && (await this.#containerOf(imageId, peers));
     if (container && (await this.runsImage(container.Id, spec.image))) await this.tagImage(spec.image, kept);
     else if (container) {
       // With every label that the existing container may have.
@@ -225,11 +229,17 @@ export class DockerImageStore implements ImageStore {
     return await this.ask('inspect a container', this.docker.getContainer(id).inspect(), [404]);
   }
 
-  /** The newest container of an image, other than a lock. */
-  async #containerOf(imageId: string): Promise<InspectedContainer | undefined> {
+  /** The newest container of an image, other than a lock, that has these labels. */
+  async #containerOf(
+    imageId: string,
+    labels: Readonly<Record<string, string>> = {},
+  ): Promise<InspectedContainer | undefined> {
     const all = await this.ask('list its containers', this.docker.listContainers({ all: true }));
     const found = all.find(
-      ({ ImageID, Labels }) => ImageID === imageId && Labels?.[LOCK_LABEL] === undefined,
+      ({ ImageID, Labels }) =>
+        ImageID === imageId &&
+        Labels?.[LOCK_LABEL] === undefined &&
+        Object.entries(labels).every(([name, value]) => Labels?.[name] === value),
     );
     return found && (await this.#container(found.Id));
   }

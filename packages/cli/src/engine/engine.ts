@@ -44,7 +44,6 @@ export interface ContainerHealth {
   readonly status: 'starting' | 'healthy' | 'unhealthy';
   readonly command: readonly string[];
   readonly timeoutMs: number;
-  readonly lastOutput: string;
 }
 
 export interface ContainerCreation {

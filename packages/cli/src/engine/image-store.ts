@@ -12,6 +12,8 @@ export interface EngineImage {
 
 export interface ListedImage extends EngineImage {
   readonly createdAt: Date;
+  /** It can be referred to as `name@sha256:…`, as after a pull by digest. */
+  readonly hasDigest?: boolean;
 }
 
 /** What an image consists of, whatever its ID is. */

@@ -49,7 +49,6 @@ export function asHealth({ Config, State }: Inspected): ContainerHealth | undefi
     status: status === 'healthy' || status === 'unhealthy' ? status : 'starting',
     command: kind === 'CMD' ? words : [...(Shell ?? ['/bin/sh', '-c']), ...words],
     timeoutMs: Healthcheck?.Timeout ? Healthcheck.Timeout / 1e6 : HEALTH_TIMEOUT_MS,
-    lastOutput: State.Health?.Log?.at(-1)?.Output ?? '',
   };
 }
 

@@ -45,19 +45,18 @@ export class HealthWatch {
     const health = await this.#engine.health(id);
     // Rollcall's own check only repeats what the node's status says.
     if (!health || health.command.some((word) => word.includes('/opt/rollcall/'))) return [];
-    if (health.status === 'unhealthy') {
-      const advice = [
-        `Its last health check: ${shortened(health.lastOutput)}`,
-        ...(await logExcerpt(container, this.#engine)),
-      ];
-      throw new CliError('NOT_READY', `Docker has marked ${titleOf(container)} unhealthy`, { advice });
-    }
-    if (health.status === 'healthy' || this.#passed.has(id)) return [];
+    const isUnhealthy = health.status === 'unhealthy';
+    if (!isUnhealthy && (health.status === 'healthy' || this.#passed.has(id))) return [];
+    // The engine's verdict may date from before the app had started, so it only counts if the check still fails.
     const problem = await this.#run(id, health);
-    if (problem === undefined) this.#passed.add(id);
-    return problem === undefined
-      ? []
-      : [{ node, why: `its health check fails: ${problem}`, isRefused: false, isUnreached: false }];
+    if (problem === undefined) {
+      this.#passed.add(id);
+      return [];
+    }
+    const why = `its health check fails: ${problem}`;
+    if (!isUnhealthy) return [{ node, why, isRefused: false, isUnreached: false }];
+    const advice = [`${titleOf(container)}: ${why}`, ...(await logExcerpt(container, this.#engine))];
+    throw new CliError('NOT_READY', `Docker has marked ${titleOf(container)} unhealthy`, { advice });
   }
 
   /** @returns why the check failed; undefined when it passed */
@@ -71,6 +70,6 @@ export class HealthWatch {
   }
 }
 
-function shortened(output: string, otherwise = 'no output'): string {
+function shortened(output: string, otherwise: string): string {
   return output.replace(/\s+/g, ' ').trim().slice(0, OUTPUT_LENGTH_MAX) || otherwise;
 }

@@ -57,7 +57,11 @@ export class ResponseWatch {
    */
   async check(nodes: readonly FoundContainer[]): Promise<void> {
     if (nodes.length === 0) return;
-    for (const [key, counts] of await readResponses(this.#work)) this.#latest.set(key, counts);
+    // A later batch may reuse the name of a node that has left, and whose counts the balancer still has.
+    const known = new Set([...this.#old, ...nodes].map(({ node }) => node));
+    for (const [key, counts] of await readResponses(this.#work)) {
+      if (known.has(counts.node)) this.#latest.set(key, counts);
+    }
     for (const service of new Set(nodes.map((node) => node.service))) {
       await this.#checkTraffic(nodes.filter((node) => node.service === service));
     }

@@ -51,6 +51,10 @@ it('removes dangling images only if they are wrapped and unused', () => {
   expect(plan(dangling, node(3, 'other')).remove).toEqual([id(2)]);
 });
 
+it('keeps a wrapped image that was pulled by digest, although it has no tag', () => {
+  expect(plan([{ ...wrapped(1), names: [], hasDigest: true }]).remove).toEqual([]);
+});
+
 it('keeps the tagged images of containers that an earlier version created', () => {
   expect(plan([image(1, 'app:1'), image(2)], node(1), node(2))).toEqual({ keep: [id(1)], remove: [] });
 });

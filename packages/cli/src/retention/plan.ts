@@ -49,7 +49,9 @@ export function planRetention(
     if (inUse.has(image.id)) return others.length > 0 ? pins : [];
     return others.every((name) => name === generatedName(image)) ? [...others, ...pins] : pins;
   });
-  const dangling = images.filter(({ id, names }) => names.length === 0 && wrapped.has(id) && !inUse.has(id));
+  const dangling = images.filter(
+    ({ id, names, hasDigest }) => names.length === 0 && !hasDigest && wrapped.has(id) && !inUse.has(id),
+  );
   // An untagged image has no tag that could move, and would be deleted with this one.
   const unkept = images.filter(
     (image) => needed.has(shortId(image.id)) && image.names.length > 0 && !isKeptAs(image, cluster),
