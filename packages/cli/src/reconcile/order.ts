@@ -12,7 +12,7 @@ export type Order = (typeof ORDERS)[number];
  *
  * @param nodes all nodes of the service
  */
-export function exclusiveMounts(node: FoundContainer, nodes: readonly FoundContainer[]): Mount[] {
+function exclusiveMounts(node: FoundContainer, nodes: readonly FoundContainer[]): Mount[] {
   const peers = nodes.filter((each) => each.slot !== node.slot && isLive(each));
   const shared = new Set(peers.flatMap(({ mounts }) => mounts.map(({ source }) => source)));
   return node.mounts.filter(({ source, isWritable }) => isWritable && !shared.has(source));
