@@ -109,7 +109,7 @@ describe('wrong usage exits with 2 and refers to the help', () => {
     [['dance'], 'there is no command "dance"'],
     [['constructor'], 'there is no command "constructor"'],
     [['upp'], 'there is no command "upp"; did you mean up?'],
-    [['stop'], `\`${COMMAND} down\`: stop a cluster`],
+    [['stop'], `\`${COMMAND} down\`: stop and remove a cluster`],
     [['scale'], 'NODES is missing'],
     [['scale', 'many'], 'NODES "many" is not allowed; it must be a whole number from 0 to 500'],
     [['up', '--htpp', '80'], '`up` has no option --htpp; did you mean --http?'],
