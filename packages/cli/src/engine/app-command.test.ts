@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { Spec } from '../cluster/container.ts';
 import type { ImageConfig } from '../wrap/image.ts';
-import { commandVariables, requireOneCommand } from './app-command.ts';
+import { commandVariables, dropsCmd, requireOneCommand } from './app-command.ts';
 
 const webapp = { Entrypoint: ['/init'] };
 const wrappedEarlier = { Entrypoint: ['/opt/rollcall/init'], Labels: { 'rollcall.wrapped': '[]' } };
@@ -24,7 +24,7 @@ it.each<[string, Partial<Spec>, ImageConfig, string | undefined, 'off'?]>([
   ['an earlier runtime gets no new variable', { entrypoint: 'a', command: ['b'] }, wrappedEarlier, 'a b'],
   ['a node image has a CMD', {}, { ...webapp, Cmd: ['node', 'a b'] }, 'node a\\ b'],
   [
-    'the variable overrides that CMD',
+    'the variable names the app instead of that CMD',
     { env: { ROLLCALL_COMMAND: 'x' } },
     { ...webapp, Cmd: ['y'] },
     undefined,
@@ -36,6 +36,16 @@ it.each<[string, Partial<Spec>, ImageConfig, string | undefined, 'off'?]>([
     ROLLCALL_COMMAND: line,
     ROLLCALL_ENTRYPOINT: entrypoint,
   });
+});
+
+it('keeps a CMD that may be a setup script, unless a command replaces it', () => {
+  const image = { ...webapp, Cmd: ['/setup.sh'] };
+  const withApp = { ...image, Env: ['ROLLCALL_COMMAND=node server.js'] };
+  expect(dropsCmd({ env: {} }, image)).toBe(true);
+  expect(dropsCmd({ env: { ROLLCALL_COMMAND: 'x' } }, image)).toBe(false);
+  expect(dropsCmd({ env: {} }, withApp)).toBe(false);
+  expect(commandVariables({ image: 'x', env: {} }, withApp)).toEqual({});
+  expect(dropsCmd({ env: {}, command: ['x'] }, withApp)).toBe(true);
 });
 
 it('rejects a command where the ENTRYPOINT is unknown', () => {

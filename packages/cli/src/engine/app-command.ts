@@ -4,7 +4,7 @@
  */
 import type { Environment, Spec } from '../cluster/container.ts';
 import { CliError } from '../errors.ts';
-import { entrypointOf, type ImageConfig, originalEntrypoint } from '../wrap/image.ts';
+import { entrypointOf, type ImageConfig, originalEntrypoint, variablesOf } from '../wrap/image.ts';
 
 const COMMAND = 'ROLLCALL_COMMAND';
 const INIT = ['/init', '/opt/rollcall/init'];
@@ -31,8 +31,19 @@ export function requireOneCommand({ env, command, entrypoint }: CommandSpec): vo
   }
 }
 
-/** The CMD of an image that is built on a node image. It is meant for the app, unless it starts the node itself. */
-export function appCmd(image: ImageConfig): readonly string[] | undefined {
+/** Whether the container must not inherit its image's CMD, which would run instead of the node. */
+export function dropsCmd(spec: CommandSpec, image: ImageConfig): boolean {
+  const isOverridden = spec.command !== undefined || spec.entrypoint !== undefined;
+  return (isOverridden ? nodeCmd(image) : appCmd(spec, image)) !== undefined;
+}
+
+/** Where ROLLCALL_COMMAND names the app, a CMD is something else, such as a setup script that runs /init. */
+function appCmd({ env }: CommandSpec, image: ImageConfig): readonly string[] | undefined {
+  return { ...variablesOf(image), ...env }[COMMAND]?.trim() ? undefined : nodeCmd(image);
+}
+
+/** The CMD of an image that is built on a node image, unless it visibly starts the node itself. */
+function nodeCmd(image: ImageConfig): readonly string[] | undefined {
   const entrypoint = entrypointOf(image);
   const words = image.Cmd ?? [];
   const isInit = entrypoint.length === 1 && INIT.includes(entrypoint.join());
@@ -56,7 +67,7 @@ export function commandVariables(spec: CommandSpec & Pick<Spec, 'image'>, image:
       ...(original?.length && { ROLLCALL_ENTRYPOINT: 'off' }),
     };
   }
-  const command = spec.command ?? (line ? undefined : appCmd(image));
+  const command = spec.command ?? appCmd(spec, image);
   if (!command) return {};
   if (!original && image.Labels?.[WRAPPED_LABEL] !== undefined) {
     const problem = `the image "${spec.image}" was wrapped by an earlier version, which did not record its ENTRYPOINT`;

@@ -12,7 +12,7 @@ import { balancerName } from '../cluster/names.ts';
 import type { RunSettings } from '../cluster/run-settings.ts';
 import { DNS_PORT } from '../ports/balancer-ports.ts';
 import { entrypointOf } from '../wrap/image.ts';
-import { appCmd, commandVariables } from './app-command.ts';
+import { commandVariables, dropsCmd } from './app-command.ts';
 import type { ContainerDefaults } from './container-defaults.ts';
 import { logConfig } from './log-config.ts';
 import { mounts } from './mounts.ts';
@@ -52,7 +52,7 @@ export function createOptions(cluster: string, container: DesiredContainer, defa
     name: containerName(cluster, node),
     Env: Object.entries(variables).map(([name, value]) => `${name}=${value}`),
     // An explicit entrypoint keeps the container from inheriting the CMD, which would run instead of the node.
-    ...(hasApp && appCmd(defaults.image) && { Entrypoint: entrypointOf(defaults.image) }),
+    ...(hasApp && dropsCmd(spec, defaults.image) && { Entrypoint: entrypointOf(defaults.image) }),
     ...(spec.user !== undefined && { User: spec.user }),
     Labels: { ...spec.labels, ...labelsOf(cluster, container) },
     Volumes,
