@@ -100,7 +100,8 @@ int main(int argc, char **argv) {
   for (int empty_sweeps = 0; empty_sweeps < 2;) {
     const int is_late = now_ms() >= kill_at;
     const struct sweep left = sweep(is_late ? SIGKILL : 0, group);
-    if (is_late && left.forbidden && !left.signalled) return EX_NOPERM;
+    /* Do not wait for the others to be gone: a survivor, such as the master of nginx, may keep replacing them. */
+    if (is_late && left.forbidden) return EX_NOPERM;
     empty_sweeps = left.signalled || left.forbidden ? 0 : empty_sweeps + 1;
     if (!empty_sweeps) usleep(POLL_MS * 1000);
   }
