@@ -14,6 +14,7 @@ import { InMemoryHaproxy } from './haproxy/in-memory-haproxy.ts';
 import { EventHistory } from './history/event-history.ts';
 import { Lock } from './lock.ts';
 import { Reconciler } from './reconciliation/reconciler.ts';
+import { NodeResponseCounter } from './requests/node-responses.ts';
 import type { NodeConnections } from './servers/node-connections.ts';
 import { NodeFiles } from './servers/node-files.ts';
 
@@ -64,6 +65,7 @@ async function start(first: View | undefined): Promise<void> {
     minReloadIntervalMs: 0,
   });
   role = new Balancer({
+    responses: new NodeResponseCounter(),
     context: {
       node: { name: 'ha', boot: 'b1' },
       config: { template: undefined, adminPort: undefined, failedGraceSeconds: 30, hardStopSeconds: 60 },

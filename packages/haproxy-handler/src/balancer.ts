@@ -21,6 +21,7 @@ import type { Lock } from './lock.ts';
 import type { Maintenance } from './maintenance.ts';
 import { otherBalancers } from './other-balancers.ts';
 import type { BalancerState, Reconciler, ReconcilerOptions } from './reconciliation/reconciler.ts';
+import type { NodeResponseCounter } from './requests/node-responses.ts';
 import { forgetRemovedServices } from './routes/service-files.ts';
 import type { Reachability } from './servers/node-connection.ts';
 import type { NodeConnections, NodeConnectionsOptions } from './servers/node-connections.ts';
@@ -56,6 +57,7 @@ export interface BalancerOptions {
   readonly nodeFiles: NodeFiles;
   readonly history: EventHistory;
   readonly maintenance: Pick<Maintenance, 'services' | 'follow' | 'update'>;
+  readonly responses: Pick<NodeResponseCounter, 'follow'>;
   /** Undefined where it is off. */
   readonly https?: Https | undefined;
   readonly awayServicesPath: string;
@@ -109,7 +111,8 @@ export class Balancer implements RunningRole {
   }
 
   viewChanged(view: View, changes: readonly Change[]): void {
-    const { maintenance, context } = this.#options;
+    const { maintenance, responses, context } = this.#options;
+    responses.follow(view);
     maintenance.follow(otherBalancers(view, context.node.name).map(({ name }) => name));
     const known = new Set(this.#reconciler.state.registered.map(({ name }) => name));
     for (const { kind, member } of changes) {

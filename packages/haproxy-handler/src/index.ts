@@ -89,8 +89,7 @@ async function start(context: Context<BalancerConfig>): Promise<Balancer> {
   const history = new EventHistory(paths.EVENT_HISTORY_FILE, log);
   await history.load();
   const requests = new RequestStatistics();
-  const responses = new NodeResponseCounter(context.view());
-  context.cluster.on('view', (view) => responses.follow(view));
+  const responses = new NodeResponseCounter();
   await RequestSource.listen(
     paths.REQUESTS_SOCKET,
     (request) => {
@@ -153,6 +152,7 @@ async function start(context: Context<BalancerConfig>): Promise<Balancer> {
     maintenance,
     nodeFiles,
     history,
+    responses,
     https,
     awayServicesPath: paths.AWAY_SERVICES_FILE,
     removedServicesPath: paths.REMOVED_SERVICES,

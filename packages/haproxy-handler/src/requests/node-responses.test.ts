@@ -32,7 +32,8 @@ it('counts all responses of a node, and the last 100 separately', () => {
 });
 
 it('forgets a node that is gone, and one whose name a new instance has taken', () => {
-  const counter = new NodeResponseCounter(viewOf({ s1: 'a', s2: 'a', s3: 'a' }));
+  const counter = new NodeResponseCounter();
+  counter.follow(viewOf({ s1: 'a', s2: 'a', s3: 'a' }));
   for (const node of ['s1', 's2', 's3']) respond(counter, node, 500);
   counter.follow(viewOf({ s1: 'a', s2: 'b' }));
   expect(counter.list().map(({ node }) => node)).toEqual(['s1']);

@@ -35,10 +35,6 @@ export class NodeResponseCounter {
   readonly #counters = new Map<string, Counter>();
   #instances: ReadonlyMap<string, string> = new Map();
 
-  constructor(view?: View) {
-    if (view) this.follow(view);
-  }
-
   add({ node, method, path, status }: EndedRequest): void {
     // Either no node was involved, or the client disconnected before the response.
     if (node === '' || status < 100) return;
