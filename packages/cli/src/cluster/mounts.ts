@@ -11,8 +11,12 @@ export interface Mount {
   readonly isWritable: boolean;
 }
 
+/** Has the gossip key. */
+export const KEY_DIRECTORY = '/etc/rollcall';
+export const SECRETS_DIRECTORY = '/run/secrets';
+
 /** Anonymous volumes at these paths hold Rollcall's own files, which a read-only root has no other place for. */
-const RUNTIME_PATHS = ['/etc/rollcall', '/run/secrets'];
+const RUNTIME_PATHS = [KEY_DIRECTORY, SECRETS_DIRECTORY];
 
 /** Docker and Podman name an anonymous volume with 64 random hex digits. */
 export function isAnonymous({ type, source }: Mount): boolean {

@@ -8,11 +8,10 @@ import type { SecretFile } from '../command-line/run-options.ts';
 import type { Engine } from '../engine/engine.ts';
 import { CliError } from '../errors.ts';
 import type { Environment, FoundContainer, Spec } from './container.ts';
+import { SECRETS_DIRECTORY } from './mounts.ts';
 
 /** Version -> text. */
 export type SecretTexts = ReadonlyMap<string, Buffer>;
-
-export const SECRETS_DIRECTORY = '/run/secrets';
 
 export const secretPath = (name: string) => `${SECRETS_DIRECTORY}/${name}`;
 

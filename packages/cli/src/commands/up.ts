@@ -167,15 +167,15 @@ export const up = defineCommand({
     const { nodes: count, image: imageName, 'env-rm': unset, route: routed, prefix } = values;
     const secrets = values.secret && (await givenSecrets(values.secret, containers, engine));
     const options = {
-      ...{
-        nodes: count,
-        image: imageName,
-        env: await givenVariables(values, (warning) => host.stderr.write(`Warning: ${warning}\n`)),
-        unset,
-        routes: routed,
-        prefix,
-      },
-      ...{ ...runOptionsIn(values), settings: values.set, secrets: secrets?.versions },
+      nodes: count,
+      image: imageName,
+      env: await givenVariables(values, (warning) => host.stderr.write(`Warning: ${warning}\n`)),
+      unset,
+      routes: routed,
+      prefix,
+      ...runOptionsIn(values),
+      settings: values.set,
+      secrets: secrets?.versions,
     };
     const services = await Promise.all(
       affectedServices(values.service, options, containers).map(async (service): Promise<DesiredNodes> => {

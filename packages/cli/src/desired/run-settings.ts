@@ -1,6 +1,6 @@
 import type { Environment } from '../cluster/container.ts';
+import { SECRETS_DIRECTORY } from '../cluster/mounts.ts';
 import type { RunSettings } from '../cluster/run-settings.ts';
-import { SECRETS_DIRECTORY } from '../cluster/secrets.ts';
 import type { Entry } from '../command-line/container-options.ts';
 import { type RunOptions, targetOf } from '../command-line/run-options.ts';
 import { CliError } from '../errors.ts';

@@ -1,10 +1,7 @@
 import { posix } from 'node:path';
+import { KEY_DIRECTORY, SECRETS_DIRECTORY } from '../cluster/mounts.ts';
 import type { RunSettings } from '../cluster/run-settings.ts';
-import { SECRETS_DIRECTORY } from '../cluster/secrets.ts';
 import { targetOf } from '../command-line/run-options.ts';
-
-/** Has the gossip key. */
-const KEY_DIRECTORY = '/etc/rollcall';
 
 /**
  * The Engine API's mounts of a container.
