@@ -11,9 +11,12 @@ export interface Host {
   readonly signal: AbortSignal;
   /** The directory with the sources of Rollcall's images, if the package includes them. */
   readonly imageSources?: string;
+  /** Where the search for a Compose file starts. The default is the process's working directory. */
+  readonly directory?: string;
   /**
-   * @param cluster the cluster that the command changes, if it differs from `--cluster`
+   * Connects to the engine that `docker` uses. An app file may name another one for its cluster.
+   *
    * @throws CliError `ENGINE_ABSENT`
    */
-  connect(cluster?: string): Promise<Engine>;
+  connect(): Promise<Engine>;
 }

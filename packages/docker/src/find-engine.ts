@@ -28,15 +28,7 @@ const ANSWER_LIMIT_MS = 10_000;
  */
 export async function findEngine(own?: string): Promise<FoundEngine> {
   const named = namedEngine();
-  if (named) {
-    const found = await connect(named.variables);
-    if ('docker' in found) return found;
-    throw new NoEngineError(
-      'HOST_UNREACHABLE',
-      `no engine is responding at ${named.place}: ${found.why}`,
-      found.advice ?? [`Start that engine, or ${named.otherwise}.`],
-    );
-  }
+  if (named) return await requireEngine(named);
   const tried: string[] = [];
   const advice: string[] = [];
   for (const host of [...(own === undefined ? [] : [own]), ...usualHosts()]) {
@@ -50,6 +42,28 @@ export async function findEngine(own?: string): Promise<FoundEngine> {
     ...tried,
     ...(advice.length > 0 ? advice : [start]),
   ]);
+}
+
+/**
+ * Connects to the engine at an address, regardless of the one that `docker` uses.
+ *
+ * @param host a value for DOCKER_HOST
+ * @throws NoEngineError
+ */
+export async function engineAt(host: string): Promise<FoundEngine> {
+  const { DOCKER_TLS_VERIFY, DOCKER_TLS, DOCKER_CERT_PATH } = process.env;
+  const variables = { DOCKER_HOST: host, DOCKER_TLS_VERIFY, DOCKER_TLS, DOCKER_CERT_PATH };
+  return await requireEngine({ variables, place: host, otherwise: 'correct the address' });
+}
+
+async function requireEngine({ variables, place, otherwise }: NamedEngine): Promise<FoundEngine> {
+  const found = await connect(variables);
+  if ('docker' in found) return found;
+  throw new NoEngineError(
+    'HOST_UNREACHABLE',
+    `no engine is responding at ${place}: ${found.why}`,
+    found.advice ?? [`Start that engine, or ${otherwise}.`],
+  );
 }
 
 /** The named pipes of Docker, Docker Desktop and Podman. */

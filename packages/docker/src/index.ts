@@ -16,7 +16,7 @@ export {
   type ProgressEvent,
 } from './client.ts';
 export { type NoEngineCode, NoEngineError, SshError, statusOf } from './errors.ts';
-export { type FoundEngine, findEngine, usualHosts } from './find-engine.ts';
+export { engineAt, type FoundEngine, findEngine, usualHosts } from './find-engine.ts';
 export { hasBuildKit, progressError } from './images.ts';
 export {
   type Chunks,

@@ -19,7 +19,7 @@ import { resultText } from '../output/result-text.ts';
 import { createPaint } from '../output/text.ts';
 import { openCluster } from './open-cluster.ts';
 import {
-  cluster,
+  clusterOptions,
   env,
   envRemoval,
   image,
@@ -75,7 +75,7 @@ export const add = defineCommand({
       image: image({ description: 'Image of the sidecar', defaultText: SIDECAR_IMAGE }),
     }),
     'ready-limit': readyTimeout,
-    cluster,
+    ...clusterOptions,
   },
   examples: [
     ['Send requests to port 8080 of the container shop', 'rollcall add shop --port 8080 --check /health'],
@@ -88,7 +88,7 @@ export const add = defineCommand({
   ],
   locks: true,
   async run(values, host) {
-    const orchestrator = await openCluster(values.cluster, host);
+    const orchestrator = await openCluster(values, host);
     const found = await requireCluster(await orchestrator.read());
     requireBalancer(found);
     const { engine, all, containers, name } = found;

@@ -3,31 +3,20 @@ import { deployComposed } from '../deploy/compose/deploy.ts';
 import { nodeImage } from '../images/wrap/node-image.ts';
 import { type FoundContainer, isLive } from '../model/container.ts';
 import { counted } from '../model/counted.ts';
-import { DEFAULT_CLUSTER } from '../model/defaults.ts';
 import { CliError } from '../model/errors.ts';
 import { currentPrefix, groupBySlot, serviceNodes } from '../model/nodes.ts';
 import { DEFAULT_SERVICE } from '../model/service-variables.ts';
 import { openCluster } from './open-cluster.ts';
 import {
   batchSize,
-  clusterName,
+  clusterOptions,
   image,
   renewAnonVolumes,
   rolloutOptions,
   serviceName,
 } from './options/common-options.ts';
-import { flag, group, list, type Option, single, type ValuesOf } from './options/options.ts';
+import { flag, group, list, single, type ValuesOf } from './options/options.ts';
 import { defineCommand } from './parser/command.ts';
-
-/** Compose merges the files in the order in which they are given. */
-const files: Option<readonly string[]> = {
-  description: 'Compose file',
-  placeholder: 'FILE',
-  defaultText: 'the file that Compose finds',
-  kind: 'list',
-  alias: 'f',
-  parse: (given = []) => given,
-};
 
 const options = {
   image: image({ description: 'Image to deploy; with --compose, a service to deploy' }),
@@ -45,10 +34,9 @@ const options = {
   }),
   ...group('Compose options', {
     compose: flag({ description: 'Deploy the changes in a Compose file' }),
-    file: files,
   }),
   service: serviceName({ description: 'Service to deploy', defaultText: DEFAULT_SERVICE }),
-  cluster: clusterName({ defaultText: `${DEFAULT_CLUSTER}, or the project name with --compose` }),
+  ...clusterOptions,
 };
 
 export const deploy = defineCommand({
@@ -84,9 +72,9 @@ export const deploy = defineCommand({
       host.stdout.write(await deployComposed({ services: named, files: file, project, order, limits }, host));
       return;
     }
-    const { cluster: name = DEFAULT_CLUSTER, service = DEFAULT_SERVICE, 'at-a-time': atATime = 1 } = values;
+    const { service = DEFAULT_SERVICE, 'at-a-time': atATime = 1 } = values;
     if (imageName === undefined) throw new CliError('USAGE', 'IMAGE is missing');
-    const orchestrator = await openCluster(name, host);
+    const orchestrator = await openCluster(values, host);
     const found = await requireCluster(await orchestrator.read());
     requireBalancer(found);
     const { spec } = findTemplate(found, service);

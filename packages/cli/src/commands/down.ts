@@ -15,7 +15,7 @@ import { CliError } from '../model/errors.ts';
 import { CLUSTER_LABEL } from '../model/labels.ts';
 import { ipv6NetworkName } from '../model/networks.ts';
 import { openCluster } from './open-cluster.ts';
-import { cluster, serviceName } from './options/common-options.ts';
+import { clusterOptions, serviceName } from './options/common-options.ts';
 import { flag } from './options/options.ts';
 import { type CommandHost, defineCommand } from './parser/command.ts';
 
@@ -34,7 +34,7 @@ export const down = defineCommand({
   options: {
     service: serviceName({ description: 'Remove only this service' }),
     volumes: flag({ description: 'Also delete the named and anonymous volumes of the removed containers' }),
-    cluster,
+    ...clusterOptions,
   },
   examples: [
     ['Remove the cluster and keep its volumes', 'rollcall down'],
@@ -42,10 +42,11 @@ export const down = defineCommand({
     ['Remove a service and delete its data', 'rollcall down --service db --volumes'],
   ],
   locks: true,
-  async run({ cluster: name, service, volumes }, host) {
-    const found = await (await openCluster(name, host)).read();
+  async run(values, host) {
+    const { service, volumes } = values;
+    const found = await (await openCluster(values, host)).read();
     await rejectComposeCluster(found);
-    const { engine, containers } = found;
+    const { name, engine, containers } = found;
     const networks = await ownNetworks(engine, name);
     if (containers.length === 0 && networks.length === 0) {
       host.stderr.write([`there is no cluster "${name}"`, ...otherClusters(found), ''].join('\n'));

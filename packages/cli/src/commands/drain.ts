@@ -5,7 +5,7 @@ import { displayName, type FoundContainer, isLive } from '../model/container.ts'
 import { CliError } from '../model/errors.ts';
 import { drainText } from '../output/drain-text.ts';
 import { openCluster } from './open-cluster.ts';
-import { cluster, node, readyTimeout } from './options/common-options.ts';
+import { clusterOptions, node, readyTimeout } from './options/common-options.ts';
 import { flag, required } from './options/options.ts';
 import { defineCommand } from './parser/command.ts';
 
@@ -21,20 +21,21 @@ export const drain = defineCommand({
     node: required(node),
     undo: flag({ description: 'Put the node back into rotation' }),
     'ready-limit': readyTimeout,
-    cluster,
+    ...clusterOptions,
   },
   examples: [
     ['Stop sending requests to s2', 'rollcall drain s2'],
     ['Put it back into rotation', 'rollcall drain s2 --undo'],
   ],
   locks: true,
-  async run({ node: nodeName, undo, cluster: name, ...limits }, host) {
-    const orchestrator = await openCluster(name, host);
+  async run(values, host) {
+    const { node: nodeName, undo } = values;
+    const orchestrator = await openCluster(values, host);
     const container = findNode(await requireAnyNodes(await orchestrator.read()), nodeName);
     requireDrainable(container);
     const title = displayName(container);
     if (undo) {
-      await orchestrator.undrain(container, limits);
+      await orchestrator.undrain(container, values);
       host.stdout.write(`${title} is in rotation\n`);
     } else host.stdout.write(`${drainText(title, await orchestrator.drain(container))}\n`);
   },

@@ -9,8 +9,8 @@ import { CliError } from '../model/errors.ts';
 import type { Output } from '../output/stream.ts';
 import { type Color, createPaint } from '../output/text.ts';
 import { openCluster } from './open-cluster.ts';
-import { cluster, node } from './options/common-options.ts';
-import { flag, single, type ValuesOf } from './options/options.ts';
+import { clusterOptions, node } from './options/common-options.ts';
+import { flag, single, type ValuesOf, withoutAlias } from './options/options.ts';
 import { defineCommand } from './parser/command.ts';
 
 const DEFAULT_TAIL = 100;
@@ -28,7 +28,9 @@ const options = {
     read: (text) => (text === 'all' ? 'all' : /^\d{1,7}$/.test(text) ? Number(text) : undefined),
   }),
   app: flag({ description: "Show only the app's output, unmodified" }),
-  cluster,
+  ...clusterOptions,
+  // -f is short for --follow, as in `docker logs`.
+  file: withoutAlias(clusterOptions.file),
 };
 
 export const logs = defineCommand({
@@ -48,7 +50,7 @@ export const logs = defineCommand({
   ],
   locks: false,
   async run(values, host) {
-    const orchestrator = await openCluster(values.cluster, host);
+    const orchestrator = await openCluster(values, host);
     const found = await requireAnyNodes(await orchestrator.read());
     const containers = values.node === undefined ? found.containers : [findNode(found, values.node)];
     if (values.app) await showApps(found, containers, values, host);

@@ -4,7 +4,7 @@ import { serviceLines } from '../cluster/overview/services.ts';
 import { liveBalancers } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
 import { openCluster } from './open-cluster.ts';
-import { cluster, serviceName } from './options/common-options.ts';
+import { clusterOptions, serviceName } from './options/common-options.ts';
 import { flag, required } from './options/options.ts';
 import { defineCommand } from './parser/command.ts';
 
@@ -22,15 +22,17 @@ export const maintenance = defineCommand({
   options: {
     service: required(serviceName({ description: 'Name of the service' })),
     undo: flag({ description: 'Leave maintenance mode' }),
-    cluster,
+    ...clusterOptions,
   },
   examples: [
     ['Put shop into maintenance mode', 'rollcall maintenance shop'],
     ['Serve it again', 'rollcall maintenance shop --undo'],
   ],
   locks: true,
-  async run({ service, undo, cluster: name }, host) {
-    const found = await requireCluster(await (await openCluster(name, host)).read());
+  async run(values, host) {
+    const { service, undo } = values;
+    const found = await requireCluster(await (await openCluster(values, host)).read());
+    const { name } = found;
     requireBalancer(found);
     const balancers = liveBalancers(found.containers);
     const views = balancerViews(await readBalancers(found.engine, found.containers));

@@ -4,7 +4,7 @@ import { clusterFlag } from '../model/flags.ts';
 import { overviewText } from '../output/overview-text.ts';
 import { asTyped, createPaint } from '../output/text.ts';
 import { openCluster } from './open-cluster.ts';
-import { cluster, json } from './options/common-options.ts';
+import { clusterOptions, json } from './options/common-options.ts';
 import { defineCommand } from './parser/command.ts';
 
 export const ps = defineCommand({
@@ -17,16 +17,18 @@ export const ps = defineCommand({
       'check, "out of rotation" is draining or drained, "unreachable" does not respond to gossip, and "-" is ' +
       'unknown to that balancer.',
   ],
-  options: { json, cluster },
+  options: { json, ...clusterOptions },
   examples: [
     ['Show the cluster', 'rollcall ps'],
     ['List the node names', "rollcall ps --json | jq -r '.nodes[].node'"],
   ],
   locks: false,
-  async run({ cluster: name, json: asJson }, host) {
+  async run(values, host) {
+    const { json: asJson } = values;
     const { stdout, stderr, progress } = host;
-    const orchestrator = await openCluster(name, host);
+    const orchestrator = await openCluster(values, host);
     const [found, overview] = await Promise.all([orchestrator.read(), orchestrator.status()]);
+    const { name } = found;
     if (asJson) stdout.write(`${JSON.stringify(overview, undefined, 2)}\n`);
     else if (overview.nodes.length > 0) stdout.write(overviewText(overview, new Date(), createPaint(stdout)));
     else {

@@ -4,7 +4,7 @@ import { remove as removeContainer } from '../deploy/reconcile/lifecycle.ts';
 import { disconnectApps } from '../deploy/reconcile/sidecars.ts';
 import { CliError } from '../model/errors.ts';
 import { openCluster } from './open-cluster.ts';
-import { cluster, node } from './options/common-options.ts';
+import { clusterOptions, node } from './options/common-options.ts';
 import { required } from './options/options.ts';
 import { defineCommand } from './parser/command.ts';
 
@@ -15,11 +15,12 @@ export const remove = defineCommand({
     "The container's sidecar is drained and removed, so no request is lost. The container itself keeps " +
       'running, as it did before `rollcall add`.',
   ],
-  options: { node: required(node), cluster },
+  options: { node: required(node), ...clusterOptions },
   examples: [['Stop sending requests to the container shop', 'rollcall remove shop']],
   locks: true,
-  async run({ node, cluster: name }, host) {
-    const found = await requireCluster(await (await openCluster(name, host)).read());
+  async run(values, host) {
+    const { node } = values;
+    const found = await requireCluster(await (await openCluster(values, host)).read());
     const sidecar = findNode(found, node);
     const app = sidecar.spec?.app;
     if (!app) {

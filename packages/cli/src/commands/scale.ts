@@ -3,7 +3,7 @@ import { counted } from '../model/counted.ts';
 import { currentPrefix } from '../model/nodes.ts';
 import { DEFAULT_SERVICE } from '../model/service-variables.ts';
 import { openCluster } from './open-cluster.ts';
-import { cluster, readyTimeout, serviceName } from './options/common-options.ts';
+import { clusterOptions, readyTimeout, serviceName } from './options/common-options.ts';
 import { integer, required } from './options/options.ts';
 import { defineCommand } from './parser/command.ts';
 
@@ -19,7 +19,7 @@ export const scale = defineCommand({
     nodes: required(integer({ description: 'Number of nodes', min: 0, max: 500 })),
     service: serviceName({ description: 'Service to scale', fallback: DEFAULT_SERVICE }),
     'ready-limit': readyTimeout,
-    cluster,
+    ...clusterOptions,
   },
   examples: [
     ['Run five nodes', 'rollcall scale 5'],
@@ -27,15 +27,16 @@ export const scale = defineCommand({
     ['Stop all nodes; the balancers respond with 503', 'rollcall scale 0'],
   ],
   locks: true,
-  async run({ nodes: count, service, cluster: name, ...limits }, host) {
-    const orchestrator = await openCluster(name, host);
+  async run(values, host) {
+    const { nodes: count, service } = values;
+    const orchestrator = await openCluster(values, host);
     const found = await requireCluster(await orchestrator.read());
     requireBalancer(found);
     const { spec, imageId } = findTemplate(found, service);
     const prefix = currentPrefix(found.containers, service);
     const desired = { service, count, prefix, spec, imageId, replace: false, atATime: 1 };
-    const isChanged = await orchestrator.apply({ services: [desired] }, found, limits);
+    const isChanged = await orchestrator.apply({ services: [desired] }, found, values);
     const verb = isChanged ? 'now has' : 'has';
-    host.stdout.write(`${name} ${verb} ${counted(count, `${service} node`)}\n`);
+    host.stdout.write(`${found.name} ${verb} ${counted(count, `${service} node`)}\n`);
   },
 });

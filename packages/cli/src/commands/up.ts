@@ -18,7 +18,7 @@ import { createPaint } from '../output/text.ts';
 import { openCluster } from './open-cluster.ts';
 import { balancerOptions, portOptions } from './options/balancer-options.ts';
 import {
-  cluster,
+  clusterOptions,
   env,
   envRemoval,
   image,
@@ -70,7 +70,7 @@ export const up = defineCommand({
     ...group('Container options', { env, 'env-rm': envRemoval, ...runOptions }),
     ...group('Balancer options', balancerOptions),
     ...group('Rollout options', { ...rolloutOptions, 'renew-anon-volumes': renewAnonVolumes }),
-    cluster,
+    ...clusterOptions,
   },
   examples: [
     ['Start two nodes of your app on http://127.0.0.1:8080', 'rollcall up --image my-app:1'],
@@ -99,7 +99,7 @@ export const up = defineCommand({
   ],
   locks: true,
   async run(values, host) {
-    const orchestrator = await openCluster(values.cluster, host);
+    const orchestrator = await openCluster(values, host);
     const found = await orchestrator.read();
     await rejectComposeCluster(found);
     const { name, engine, containers } = found;

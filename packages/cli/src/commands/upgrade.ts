@@ -10,7 +10,7 @@ import { VERSION } from '../model/version.ts';
 import { resultText } from '../output/result-text.ts';
 import { asTyped, createPaint, list } from '../output/text.ts';
 import { openCluster } from './open-cluster.ts';
-import { cluster, rolloutOptions } from './options/common-options.ts';
+import { clusterOptions, rolloutOptions } from './options/common-options.ts';
 import { defineCommand } from './parser/command.ts';
 
 /** The time from HAProxy's exit in the old container to its first response in the new one, on an idle host. */
@@ -26,23 +26,24 @@ export const upgrade = defineCommand({
     'If you built an image FROM a Rollcall image, rebuild it first. Otherwise its nodes keep their version, ' +
       'and the command lists them.',
   ],
-  options: { ...rolloutOptions, cluster },
+  options: { ...rolloutOptions, ...clusterOptions },
   examples: [
     ['Upgrade one node at a time', 'rollcall upgrade'],
     ['Upgrade three nodes at a time', 'rollcall upgrade --at-a-time 3'],
   ],
   locks: true,
-  async run({ cluster: name, 'at-a-time': atATime, order, ...limits }, host) {
-    const orchestrator = await openCluster(name, host);
+  async run(values, host) {
+    const { 'at-a-time': atATime, order } = values;
+    const orchestrator = await openCluster(values, host);
     const found = await requireCluster(await orchestrator.read());
     const desired = await upgradedCluster(found, { atATime, order }, host);
     const downtime = downtimeWarning(plan(found.containers, desired), liveBalancers(found.containers));
     if (downtime !== undefined) host.progress.warn(downtime);
-    const isChanged = await orchestrator.apply(desired, found, limits);
+    const isChanged = await orchestrator.apply(desired, found, values);
 
     const now = await orchestrator.read();
     const paint = createPaint(host.stdout);
-    const headline = `${name} runs Rollcall ${VERSION}${isChanged ? '' : ' (no changes)'}`;
+    const headline = `${found.name} runs Rollcall ${VERSION}${isChanged ? '' : ' (no changes)'}`;
     host.stdout.write(resultText(headline, await orchestrator.status(), ['ps'], paint));
     const notes = (await versionNotes(await withUnmanagedNodes(now), VERSION)).map(asTyped);
     if (notes.length > 0) host.stdout.write(`\n${list('Not upgraded', notes, paint)}`);

@@ -25,7 +25,7 @@ import { isAddress, reportOn, reportText, urlOf } from '../output/address-text.t
 import { routesText } from '../output/overview-text.ts';
 import { table } from '../output/text.ts';
 import { openCluster } from './open-cluster.ts';
-import { cluster, json } from './options/common-options.ts';
+import { clusterOptions, json } from './options/common-options.ts';
 import { required, single } from './options/options.ts';
 import { defineCommand } from './parser/command.ts';
 
@@ -44,14 +44,15 @@ export const why = defineCommand({
     "For a URL, it shows the service that receives the request, the settings that apply, the service's nodes " +
       'and its recent failures.',
   ],
-  options: { node: required(nodeOrUrl), json, cluster },
+  options: { node: required(nodeOrUrl), json, ...clusterOptions },
   examples: [
     ['Find out why s2 receives no requests', 'rollcall why s2'],
     ['Trace a URL', 'rollcall why https://shop.example.com/cart'],
   ],
   locks: false,
-  async run({ node: named, json: asJson, cluster: name }, host) {
-    const managed = await (await openCluster(name, host)).read();
+  async run(values, host) {
+    const { node: named, json: asJson } = values;
+    const managed = await (await openCluster(values, host)).read();
     if (isAddress(named)) return await explainUrl(named, await requireCluster(managed), asJson, host);
     const found = await requireAnyNodes(managed);
     const { engine, containers } = found;

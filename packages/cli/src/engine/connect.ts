@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { findEngine, NoEngineError } from '@rollcall/docker';
+import { engineAt, type FoundEngine, findEngine, NoEngineError } from '@rollcall/docker';
 import { CliError } from '../model/errors.ts';
 import { DockerEngine } from './docker-engine.ts';
 import type { Engine } from './engine.ts';
@@ -15,8 +15,21 @@ const WORKSPACE_ENGINE = join('.rollcall', 'engine', 'host');
  * @throws CliError `ENGINE_ABSENT`, with what was tried
  */
 export async function connect(directory = process.cwd()): Promise<Engine> {
+  return await asEngine(findEngine(workspaceEngine(directory)));
+}
+
+/**
+ * Connects to the engine at an address, such as `ssh://deploy@example.com`.
+ *
+ * @throws CliError `ENGINE_ABSENT`
+ */
+export async function connectTo(host: string): Promise<Engine> {
+  return await asEngine(engineAt(host));
+}
+
+async function asEngine(finding: Promise<FoundEngine>): Promise<Engine> {
   try {
-    const { docker, host, variables } = await findEngine(workspaceEngine(directory));
+    const { docker, host, variables } = await finding;
     return new DockerEngine(docker, host, variables);
   } catch (error) {
     if (!(error instanceof NoEngineError)) throw error;

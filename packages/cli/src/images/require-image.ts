@@ -6,7 +6,7 @@ import { tryPull } from './pull.ts';
 
 const IMAGE_ID = /^(?:sha256:[0-9a-f]+|[0-9a-f]{12,64})$/;
 /** The names that Rollcall gives to images on an engine. On Docker Hub, anyone could own them. */
-const LOCAL_NAME = /^rollcall(?:\/|-kept\/|-node:)/;
+const LOCAL_NAME = /^rollcall(?:\/|-kept\/|-release\/|-node:)/;
 
 /**
  * Returns the ID of an image that must already contain the runtime.

@@ -3,7 +3,8 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Mount } from './mounts.ts';
 import { type RunSettings, runSettingsDifferences } from './run-settings.ts';
 
-export type Role = 'balancer' | 'backend';
+/** A plain container, such as a database, runs its image as it is. It is not a node. */
+export type Role = 'balancer' | 'backend' | 'plain';
 
 export type Environment = Readonly<Record<string, string>>;
 
@@ -37,6 +38,8 @@ export interface Spec extends RunSettings {
   readonly published?: Published;
   /** Sidecars only. */
   readonly app?: App;
+  /** The number of the release that introduced this spec. It is not a difference. */
+  readonly release?: number;
 }
 
 /** The user's container that a sidecar adds to the cluster. */

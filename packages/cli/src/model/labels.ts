@@ -36,13 +36,14 @@ const specLabel = v.pipe(
       }),
     ),
     app: v.exactOptional(v.object({ name: v.string(), connected: v.boolean() })),
+    release: v.exactOptional(v.number()),
     ...runSettingsEntries,
   }),
 );
 const labels = v.object({
   [CLUSTER_LABEL]: v.string(),
   [NODE_LABEL]: v.string(),
-  [ROLE_LABEL]: v.picklist(['balancer', 'backend']),
+  [ROLE_LABEL]: v.picklist(['balancer', 'backend', 'plain']),
   [SERVICE_LABEL]: v.exactOptional(v.string()),
   [SPEC_LABEL]: v.fallback(v.union([specLabel, v.undefined()]), undefined),
   [SLOT_LABEL]: v.exactOptional(v.string()),
@@ -74,8 +75,23 @@ export function containerLabels(
   };
 }
 
-/** Selects a cluster's containers. Balancers come first, and each role is sorted by number. */
+/** Selects a cluster's nodes. Balancers come first, and each role is sorted by number. */
 export function clusterContainers(cluster: string, all: readonly EngineContainer[]): FoundContainer[] {
+  return labeledContainers(cluster, all).filter(({ role }) => role !== 'plain');
+}
+
+/** Selects the containers of a cluster that are not nodes, such as a database. */
+export function plainContainers({
+  name,
+  all,
+}: {
+  readonly name: string;
+  readonly all: readonly EngineContainer[];
+}): FoundContainer[] {
+  return labeledContainers(name, all).filter(({ role }) => role === 'plain');
+}
+
+function labeledContainers(cluster: string, all: readonly EngineContainer[]): FoundContainer[] {
   const found = all.flatMap((container) => {
     const parsed = v.safeParse(labels, container.labels);
     if (!parsed.success || parsed.output[CLUSTER_LABEL] !== cluster) return [];

@@ -1,5 +1,14 @@
 import { DEFAULT_SERVICE } from './service-variables.ts';
 
+/** Every engine has these networks, and a cluster's network is named after the cluster. */
+const RESERVED = ['bridge', 'host', 'none', 'default', 'container'];
+
+export const CLUSTER_NAME_SYNTAX = `at most 40 letters, digits, "_", "." and "-", starting with a letter or digit, and not ${RESERVED.join(', ')}`;
+
+export function isClusterName(text: string): boolean {
+  return /^[A-Za-z0-9][A-Za-z0-9_.-]{0,39}$/.test(text) && !RESERVED.includes(text);
+}
+
 /** Sorts `s2` before `s10`. */
 export function byNumber(a: string, b: string): number {
   return a.localeCompare(b, 'en', { numeric: true });

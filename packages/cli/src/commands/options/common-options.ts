@@ -1,6 +1,7 @@
 import { isNodeName, type Route } from '@rollcall/membership';
 import { DEFAULT_CLUSTER, READY_TIMEOUT_SECONDS, WATCH_SECONDS } from '../../model/defaults.ts';
 import { CliError } from '../../model/errors.ts';
+import { CLUSTER_NAME_SYNTAX, isClusterName } from '../../model/names.ts';
 import { ORDERS } from '../../model/order.ts';
 import { RESERVED_VARIABLES, routesVariable, serviceVariable } from '../../model/service-variables.ts';
 import {
@@ -14,22 +15,26 @@ import {
   type ValueHelp,
 } from './options.ts';
 
-/** Every engine has these networks, and a cluster's network is named after the cluster. */
-const RESERVED = ['bridge', 'host', 'none', 'default', 'container'];
-const CLUSTER_NAME = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,39}$/;
-
-export function clusterName<Fallback = undefined>(settings: Omit<ValueHelp<Fallback>, 'description'>) {
-  return single<string, Fallback>({
+/** The options that select a cluster, for `openCluster`. */
+export const clusterOptions = {
+  cluster: single({
     description: 'Name of the cluster',
     placeholder: 'NAME',
     alias: 'c',
-    ...settings,
-    allowed: `at most 40 letters, digits, "_", "." and "-", starting with a letter or digit, and not ${RESERVED.join(', ')}`,
-    read: (text) => (CLUSTER_NAME.test(text) && !RESERVED.includes(text) ? text : undefined),
-  });
-}
-
-export const cluster = clusterName({ fallback: DEFAULT_CLUSTER });
+    defaultText: `the project in compose.yaml, or ${DEFAULT_CLUSTER}`,
+    allowed: CLUSTER_NAME_SYNTAX,
+    read: (text) => (isClusterName(text) ? text : undefined),
+  }),
+  /** Compose merges the files in the order in which they are given. */
+  file: {
+    description: 'Compose file',
+    placeholder: 'FILE',
+    defaultText: 'the files that Compose finds',
+    kind: 'list',
+    alias: 'f',
+    parse: (given = []) => given,
+  } satisfies Option<readonly string[]>,
+};
 
 export const node = single({
   description: 'Name of a node, as shown by `rollcall ps`',

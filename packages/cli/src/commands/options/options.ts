@@ -47,6 +47,10 @@ export function group<O extends Options>(heading: string, options: O): O {
   return Object.fromEntries(entries);
 }
 
+export function withoutAlias<Value>({ alias: _alias, ...option }: Option<Value>): Option<Value> {
+  return option;
+}
+
 /** An option with one value. */
 export function single<Value, Fallback = undefined>(
   settings: ValueHelp<Fallback> & {

@@ -1,3 +1,4 @@
+import type { Engine } from '../../engine/engine.ts';
 import type { Host } from '../../host.ts';
 import type { Progress } from '../../model/progress.ts';
 import type { Options, ValuesOf } from '../options/options.ts';
@@ -5,6 +6,8 @@ import type { Options, ValuesOf } from '../options/options.ts';
 /** The host, and the progress display that all layers share during one command. */
 export interface CommandHost extends Host {
   readonly progress: Progress;
+  /** Holds a cluster's lock until the command finishes. It does nothing for a command that changes no cluster. */
+  lock(engine: Engine, cluster: string): Promise<void>;
 }
 
 export interface Command<O extends Options = Options> {

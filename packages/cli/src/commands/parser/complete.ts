@@ -1,10 +1,11 @@
 import { readCluster } from '../../cluster/cluster.ts';
 import { requireAnyNodes } from '../../cluster/unmanaged.ts';
+import { locateCluster } from '../../deploy/app/locate.ts';
 import type { Host } from '../../host.ts';
 import { displayName } from '../../model/container.ts';
-import { DEFAULT_CLUSTER } from '../../model/defaults.ts';
 import { clusterNames } from '../../model/labels.ts';
 import { findCommand } from '../index.ts';
+import { connectToCluster } from '../open-cluster.ts';
 import { positionalNames } from './command.ts';
 
 /** The shell's completion script passes this before the words typed so far. */
@@ -24,11 +25,13 @@ export async function completeNames(words: readonly string[], host: Host): Promi
   const isNode = command && positionalNames(command).includes('node') && !rest.at(-1)?.startsWith('-');
   if (!isCluster && !isNode) return undefined;
   try {
-    const engine = await host.connect();
-    if (isCluster) return clusterNames(await engine.containers());
     const at = rest.findIndex((word) => CLUSTER_OPTIONS.includes(word));
-    const cluster = (at < 0 ? undefined : rest[at + 1]) ?? DEFAULT_CLUSTER;
-    return (await requireAnyNodes(await readCluster({ name: cluster, engine }))).containers.map(displayName);
+    const cluster = at < 0 || isCluster ? undefined : rest[at + 1];
+    const location = await locateCluster({ cluster, files: [] }, host);
+    const engine = await connectToCluster(location, host);
+    if (isCluster) return clusterNames(await engine.containers());
+    const { containers } = await requireAnyNodes(await readCluster({ name: location.name, engine }));
+    return containers.map(displayName);
   } catch {
     // Without an engine there is nothing to complete, and a message would end up in the command line.
     return [];

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ClusterLock } from '../../cluster/lock.ts';
+import type { Engine } from '../../engine/engine.ts';
 import type { Host } from '../../host.ts';
 import { cleanUpImages } from '../../images/retention/clean-up.ts';
-import { DEFAULT_CLUSTER } from '../../model/defaults.ts';
 import { CliError } from '../../model/errors.ts';
 import { TerminalProgress } from '../../output/terminal-progress.ts';
 import { type Command, commandName } from './command.ts';
@@ -15,31 +15,29 @@ import type { ParsedCommand } from './parse.ts';
 const SETTLE_MS = 10_000;
 
 /**
- * Runs a command until it finishes or is interrupted. A command that changes a cluster locks it as soon as it connects
- * to the engine, and cleans up the cluster's images afterwards.
+ * Runs a command until it finishes or is interrupted. After a command that has locked a cluster, it cleans up the
+ * cluster's images and releases the lock.
  *
  * @throws CliError also `INTERRUPTED`
  */
 export async function runCommand({ command, values }: ParsedCommand, host: Host): Promise<void> {
   const progress = new TerminalProgress(host.stderr);
   if (!command.locks) {
-    await untilInterrupted(command.run(values, { ...host, progress }), host.signal, command);
+    const running = command.run(values, { ...host, progress, lock: async () => undefined });
+    await untilInterrupted(running, host.signal, command);
     return;
   }
   const lost = new AbortController();
   const signal = AbortSignal.any([host.signal, lost.signal]);
   let lock: ClusterLock | undefined;
   let cleanUp: (() => Promise<void>) | undefined;
-  const defaultCluster = typeof values['cluster'] === 'string' ? values['cluster'] : DEFAULT_CLUSTER;
-  const connect = async (cluster = defaultCluster) => {
-    const engine = await host.connect();
+  const takeLock = async (engine: Engine, cluster: string) => {
     lock = await ClusterLock.take(engine, cluster, { command: commandName(command), progress, signal });
     cleanUp = () => cleanUpImages(engine, cluster, progress);
     const { lost: taken } = lock;
     taken.addEventListener('abort', () => lost.abort(taken.reason), { once: true });
-    return engine;
   };
-  const running = command.run(values, { ...host, progress, signal, connect });
+  const running = command.run(values, { ...host, progress, signal, lock: takeLock });
   try {
     await untilInterrupted(running, signal, command);
   } finally {

@@ -27,7 +27,8 @@ const POLL_MS = 200;
 const REPORT_TIMEOUT_MS = 10_000;
 
 interface ComposeHost extends Pick<DeployContext, 'progress' | 'signal'> {
-  connect(cluster: string): Promise<Engine>;
+  connect(): Promise<Engine>;
+  lock(engine: Engine, cluster: string): Promise<void>;
 }
 
 export interface ComposeDeploy {
@@ -55,7 +56,9 @@ export async function deployComposed(options: ComposeDeploy, host: ComposeHost):
   const config = ['config', '--format', 'json', ...options.services];
   const definition = parseProject(await compose.run(config, options.project));
   const name = options.project ?? definition.name;
-  const readProject = readerWithUnmanagedNodes({ name, engine: await host.connect(name) });
+  const engine = await host.connect();
+  await host.lock(engine, name);
+  const readProject = readerWithUnmanagedNodes({ name, engine });
   const read = async () => withSharedBalancers(await readProject());
   const found = await untilReported(read, host.signal);
   const services = chooseServices(options.services, definition, found);

@@ -18,17 +18,19 @@ export class Compose {
   readonly #program: readonly [string, ...string[]];
   readonly #files: readonly string[];
   readonly #signal: AbortSignal;
+  readonly #directory: string | undefined;
 
   /**
    * @param files compose files; without any, Compose looks for one itself
+   * @param directory its working directory, if that differs from this process's
    * @throws CliError `COMPOSE_ABSENT`
    */
-  static async find(files: readonly string[], signal: AbortSignal): Promise<Compose> {
+  static async find(files: readonly string[], signal: AbortSignal, directory?: string): Promise<Compose> {
     const tried: string[] = [];
     for (const program of PROGRAMS) {
       const version = await versionOf(program, signal);
       const command = program.join(' ');
-      if (version !== undefined && !isTooOld(version)) return new Compose(program, files, signal);
+      if (version !== undefined && !isTooOld(version)) return new Compose(program, files, signal, directory);
       tried.push(version === undefined ? `\`${command}\` was not found` : `\`${command}\` is ${version}`);
     }
     throw new CliError('COMPOSE_ABSENT', `Docker Compose 2 or newer is required: ${tried.join(', ')}`, {
@@ -40,7 +42,9 @@ export class Compose {
     program: readonly [string, ...string[]],
     files: readonly string[],
     signal: AbortSignal,
+    directory: string | undefined,
   ) {
+    this.#directory = directory;
     this.#program = program;
     this.#files = files;
     this.#signal = signal;
@@ -58,6 +62,19 @@ export class Compose {
     return (await this.#execute(words, project, engine)).stdout;
   }
 
+  /**
+   * Returns the project as YAML, with its files merged. The JSON format omits the `x-` keys of services.
+   *
+   * @throws CliError `COMPOSE_FAILED`
+   */
+  async config(options: readonly string[], project?: string): Promise<{ yaml: string; warnings: string[] }> {
+    const { stdout, stderr } = await this.#execute(['config', ...options], project);
+    const warnings = [...stderr.matchAll(/level=warning msg="(.*)"/g)].map(([, message = '']) =>
+      message.replace(/\\(.)/g, '$1'),
+    );
+    return { yaml: stdout, warnings: [...new Set(warnings)] };
+  }
+
   /** Returns Compose's plan for the services. Versions differ in whether they print it to stdout or stderr. */
   async dryRun(services: readonly string[], project: string, engine: DockerVariables): Promise<string> {
     const words = ['up', '--dry-run', '--no-start', '--no-deps', ...services];
@@ -70,7 +87,12 @@ export class Compose {
     const named = project === undefined ? [] : ['--project-name', project];
     const files = this.#files.flatMap((path) => ['--file', path]);
     const args = [...plugin, ...named, ...files, ...words];
-    const options = { signal: this.#signal, env: { ...process.env, ...engine }, maxBuffer: MAX_OUTPUT };
+    const options = {
+      signal: this.#signal,
+      cwd: this.#directory,
+      env: { ...process.env, ...engine },
+      maxBuffer: MAX_OUTPUT,
+    };
     try {
       return await promisify(execFile)(file, args, options);
     } catch (error) {
