@@ -55,8 +55,9 @@ async function rollOut(batches: readonly Batch[], context: DeployContext): Promi
       const others = attempts.flatMap(({ newNodes }) => newNodes);
       const attempt = newAttempt(batch);
       attempts.push(attempt);
-      if (batch.order === 'stop-first') await stopFirst(batch, attempt, { ...verification, others }, context);
-      else await startFirst(batch, attempt, { ...verification, others }, batch === lastStartFirst, context);
+      const checks = { ...verification, others, forMs: needsWatch(batch, batches) ? context.watchMs : 0 };
+      if (batch.order === 'stop-first') await stopFirst(batch, attempt, checks, context);
+      else await startFirst(batch, attempt, checks, batch === lastStartFirst, context);
     }
     // After a stop-first batch, the new nodes have already served alone.
     if (batches.at(-1) !== lastStartFirst) return;
@@ -65,6 +66,20 @@ async function rollOut(batches: readonly Batch[], context: DeployContext): Promi
     if (!(error instanceof CliError)) throw error;
     throw await rollBack(error, attempts, context);
   }
+}
+
+/**
+ * Whether the new nodes of a batch must serve for the watch time before the rollout continues. A service's first batch
+ * is its canary. Later ones only have to become ready and pass their probes, because all new nodes stay under watch
+ * until the end, where they serve alone for that time.
+ */
+export function needsWatch(batch: Batch, batches: readonly Batch[]): boolean {
+  const servicesOf = ({ create, start }: Batch) => [
+    ...create.map(({ spec }) => spec.service),
+    ...start.map(({ service }) => service),
+  ];
+  const watched = batches.slice(0, batches.indexOf(batch)).flatMap(servicesOf);
+  return batch.order === 'stop-first' || servicesOf(batch).some((service) => !watched.includes(service));
 }
 
 function newAttempt({ order, create, start, old, isNew }: Batch): Attempt {
