@@ -20,6 +20,7 @@ export { engineAt, type FoundEngine, findEngine, usualHosts } from './find-engin
 export { hasBuildKit, progressError } from './images.ts';
 export {
   type Chunks,
+  type ExecConnection,
   type ExecResult,
   execIn,
   type Frame,
@@ -28,6 +29,7 @@ export {
   type Output,
   type OutputLine,
   type OutputStream,
+  openExec,
   outputOf,
 } from './output.ts';
 export { pullImage } from './pull.ts';

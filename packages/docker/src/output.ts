@@ -1,4 +1,4 @@
-import type { Readable } from 'node:stream';
+import type { Duplex, Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Container } from './client.ts';
 
@@ -109,4 +109,18 @@ export async function execIn(
     if (!Running) return { ...output, exitCode: ExitCode ?? 0 };
     await sleep(EXIT_CODE_EVERY_MS);
   }
+}
+
+/** The stdin of a running command, and its output in frames. */
+export type ExecConnection = Duplex & { unref(): void };
+
+/** Starts a command in a container, without a shell. Its stdin closes with the connection. */
+export async function openExec(container: Container, command: readonly string[]): Promise<ExecConnection> {
+  const exec = await container.exec({
+    Cmd: [...command],
+    AttachStdin: true,
+    AttachStdout: true,
+    AttachStderr: true,
+  });
+  return (await exec.start({ hijack: true, stdin: true })) as ExecConnection;
 }

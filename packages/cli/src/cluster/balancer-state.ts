@@ -1,7 +1,7 @@
 import type { NodeResponses, RecentRequests } from '@rollcall/haproxy-handler';
 import * as v from 'valibot';
 import type { Engine } from '../engine/engine.ts';
-import { execProgram } from '../engine/exec-program.ts';
+import { type PolledProgram, pollProgram } from '../engine/poll-program.ts';
 import type { FoundContainer } from '../model/container.ts';
 
 /** A balancer's services and their recent traffic. */
@@ -52,16 +52,29 @@ const State = v.object({
   ),
 });
 
-/** This script fetches the state behind the balancer's dashboard. */
-const READ = `require('node:http').get({ socketPath: '/run/rollcall/balancer.sock', path: '/rollcall/state' },
-  (answer) => answer.pipe(process.stdout)).on('error', () => process.exit(1))`;
+/** Defines `state`, which fetches the state behind the balancer's dashboard, or an empty string. */
+const FETCH = `const state = () => new Promise((resolve, reject) => require('node:http')
+  .get({ socketPath: '/run/rollcall/balancer.sock', path: '/rollcall/state', agent: false }, resolve).on('error', reject))
+  .then(require('node:stream/consumers').json).then(JSON.stringify).catch(() => '');`;
+/** The timer ends the loop when a connection breaks without closing. */
+const LOOP = `const idle = setTimeout(process.exit, 60000).unref();
+let last = Promise.resolve();
+require('node:readline').createInterface(process.stdin).on('close', process.exit).on('line', () => {
+  idle.refresh();
+  last = last.then(state).then((text) => console.log('=' + text));
+});`;
+const PRINT_STATE: PolledProgram = {
+  program: 'node',
+  args: ['-e', `${FETCH} state().then(console.log);`],
+  loop: ['/opt/rollcall/bin/node', '-e', `${FETCH} ${LOOP}`],
+};
 
 /** Returns undefined if the balancer is not running or is too old to report its state. */
 export async function readBalancerState(
   engine: Engine,
   { id }: FoundContainer,
 ): Promise<BalancerState | undefined> {
-  const result = await execProgram(engine, id, 'node', ['-e', READ]);
-  const parsed = v.safeParse(v.pipe(v.string(), v.parseJson(), State), result?.stdout);
+  const text = await pollProgram(engine, id, PRINT_STATE);
+  const parsed = v.safeParse(v.pipe(v.string(), v.parseJson(), State), text);
   return parsed.success ? parsed.output : undefined;
 }

@@ -3,6 +3,7 @@ import type { BalancerStatus } from '@rollcall/haproxy-handler';
 import * as v from 'valibot';
 import type { Engine } from '../engine/engine.ts';
 import { execProgram } from '../engine/exec-program.ts';
+import { type PolledProgram, pollProgram } from '../engine/poll-program.ts';
 import { type FoundContainer, liveBalancers } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
 
@@ -41,11 +42,19 @@ export type ReadStatus = Pick<
 /** Statuses by node. A value is undefined if the node is not running, has no status yet, or has an incompatible one. */
 export type Statuses = ReadonlyMap<string, ReadStatus | undefined>;
 
+/** The timeout of `read` ends the loop when a connection breaks without closing. */
+const STATUS_LOOP = `PATH=/opt/rollcall/bin
+while read -r -t 60 _; do printf '=%s\\n' "$(cat ${STATUS_FILE} 2>/dev/null)"; done`;
+const PRINT_STATUS: PolledProgram = {
+  program: 'cat',
+  args: [STATUS_FILE],
+  loop: ['/opt/rollcall/bin/busybox', 'sh', '-c', STATUS_LOOP],
+};
+
 /** A node's status; undefined as in `Statuses`. */
 export async function readStatus(engine: Engine, { id }: FoundContainer): Promise<ReadStatus | undefined> {
-  const result = await execProgram(engine, id, 'cat', [STATUS_FILE]);
-  if (result?.exitCode !== 0) return undefined;
-  const parsed = v.safeParse(v.pipe(v.string(), v.parseJson(), nodeStatus), result.stdout);
+  const text = await pollProgram(engine, id, PRINT_STATUS);
+  const parsed = v.safeParse(v.pipe(v.string(), v.parseJson(), nodeStatus), text);
   return parsed.success ? parsed.output : undefined;
 }
 

@@ -4,9 +4,11 @@ import {
   archiveOf,
   type Docker,
   type DockerVariables,
+  type ExecConnection,
   entriesOf,
   execIn,
   linesOf,
+  openExec,
   statusOf,
 } from '@rollcall/docker';
 import type { DesiredContainer } from '../model/container.ts';
@@ -235,9 +237,17 @@ export class DockerEngine extends DockerImageStore implements Engine {
     return found && asHealth(found);
   }
 
+  async openExec(id: string, command: readonly string[]): Promise<ExecConnection | undefined> {
+    return await this.#ifRunning(command, openExec(this.docker.getContainer(id), command));
+  }
+
   async exec(id: string, command: readonly string[]): Promise<ExecResult | undefined> {
+    return await this.#ifRunning(command, execIn(this.docker.getContainer(id), command));
+  }
+
+  async #ifRunning<T>(command: readonly string[], running: Promise<T>): Promise<T | undefined> {
     try {
-      return await execIn(this.docker.getContainer(id), command);
+      return await running;
     } catch (error) {
       if (isNotRunning(error)) return undefined;
       throw engineError(this.host, `run ${command.join(' ')} in a container`, error);

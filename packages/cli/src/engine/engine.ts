@@ -1,4 +1,4 @@
-import type { DockerVariables } from '@rollcall/docker';
+import type { DockerVariables, ExecConnection } from '@rollcall/docker';
 import type { ContainerState, DesiredContainer, Environment } from '../model/container.ts';
 import type { EngineContainer } from '../model/engine-container.ts';
 import type { Mount } from '../model/mounts.ts';
@@ -146,6 +146,8 @@ export interface Engine extends ImageStore {
   life(id: string): Promise<ContainerLife>;
   /** Undefined for a container that has no health check, or is gone. */
   health(id: string): Promise<ContainerHealth | undefined>;
+  /** Starts a command with an open stdin, without a shell. Returns undefined if the container is not running. */
+  openExec(id: string, command: readonly string[]): Promise<ExecConnection | undefined>;
   /** Runs a command to completion, without a shell. Returns undefined if the container is not running. */
   exec(id: string, command: readonly string[]): Promise<ExecResult | undefined>;
   /** Streams the lines of stdout and stderr. */

@@ -18,7 +18,7 @@ import { type NotReady, notReady } from './not-ready.ts';
 import { RunningWatch } from './running.ts';
 import { Streak, WaitTimeouts } from './timeouts.ts';
 
-/** A check runs `cat` in every container that is waited for. */
+/** A check lists the engine's containers, and inspects each one that is waited for. */
 const POLL_MS = 200;
 /** Checks are slow when the machine is busy. Pausing as long as one took leaves CPU time for the apps that are starting. */
 const POLL_MS_MAX = 1_000;
@@ -151,8 +151,11 @@ async function check(
   containers: readonly FoundContainer[],
   engine: Engine,
 ): Promise<{ missing: NotReady[]; own: Statuses }> {
-  const own = await readStatuses(engine, awaited);
-  return { missing: notReady(awaited, await readBalancers(engine, containers), own), own };
+  const [own, balancers] = await Promise.all([
+    readStatuses(engine, awaited),
+    readBalancers(engine, containers),
+  ]);
+  return { missing: notReady(awaited, balancers, own), own };
 }
 
 function shortened(why: string): string {

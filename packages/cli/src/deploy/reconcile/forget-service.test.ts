@@ -26,6 +26,7 @@ function engineOf(commands: string[], answer: Partial<ExecResult>, showsFor: num
   });
   return {
     containers: async () => [ha],
+    openExec: async () => undefined,
     exec: async (_id, [command = '', argument = '']) => {
       if (command.endsWith('/cat')) return { exitCode: 0, stderr: '', stdout: JSON.stringify(status()) };
       commands.push(`${command} ${argument}`);
