@@ -176,7 +176,7 @@ it("the local root survives a restart, and Firefox's library imports it alongsid
   const root = await ha.container.readFile('/run/rollcall/local-ca.pem');
   await ha.container.restart({ timeoutSeconds: 60 });
   await until('HTTPS', () => requestSecurely(ha, 'nas.lan'));
-  expect(await ha.container.readFile('/run/rollcall/local-ca.pem')).toBe(root);
+  expect(await until('the root', () => ha.container.readFile('/run/rollcall/local-ca.pem'))).toBe(root);
   const other = new LocalIssuer(deriveIdentity(Buffer.alloc(32)).localCaKey);
   const leaf = new X509Certificate(await other.issue({ host: 'a.lan' })).toString();
   await tools.writeFiles({

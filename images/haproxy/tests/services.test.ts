@@ -237,8 +237,8 @@ it('with a template for web only, web is served and the routes of all others are
   expect(reason).toBe('is not supported by /etc/rollcall/haproxy.cfg.hbs');
   await untilAnswered('w1', '/cart');
   await ha.writeTemplate(FIRST_BUILT_IN);
+  await until('the first template', async () => (await ha.config()).includes('# shop: false shop3'));
   await untilAllAnswer();
-  expect(await ha.config()).toContain('# shop: false shop3');
   await ha.writeTemplate(builtInTemplate.text);
   await until('the built-in template', async () => !(await ha.config()).includes('# shop: false'));
   await untilAllAnswer();

@@ -20,8 +20,9 @@ it('new nodes are added by a reload each', async () => {
   await untilServing(ha, 's1 UP');
   await Backend.start(cluster, 's2');
   await untilServing(ha, 's1 UP', 's2 UP');
-  const { reloads } = await balancerStatus(ha);
-  expect(reloads.last?.why).toBe('the runtime API rejected: add s2');
+  const { reloads } = await until('the reload for s2', () => balancerStatus(ha), {
+    accept: (status) => status.reloads.last?.why === 'the runtime API rejected: add s2',
+  });
   expect(await s1.drain()).toMatchObject({ applied: true, inFlight: 0 });
   await until('no problem', () => ha.status(), { accept: (status) => status?.problem === undefined });
   expect((await balancerStatus(ha)).reloads.count).toBe(reloads.count);

@@ -37,7 +37,7 @@ interface Status {
 }
 
 async function statusOf(node: TestContainer): Promise<Status> {
-  return JSON.parse((await node.exec(['cat', '/run/rollcall/status.json'])).stdout);
+  return JSON.parse((await node.readFile('/run/rollcall/status.json')) ?? '');
 }
 
 describe('a web node', () => {

@@ -24,8 +24,7 @@ const ownApp = (env: Record<string, string>) =>
 
 async function untilState(node: TestContainer, expected: object): Promise<void> {
   await until(`status ${JSON.stringify(expected)}`, async () => {
-    const { stdout } = await node.exec(['cat', '/run/rollcall/status.json']);
-    expect(JSON.parse(stdout)).toMatchObject(expected);
+    expect(JSON.parse((await node.readFile('/run/rollcall/status.json')) ?? '')).toMatchObject(expected);
     return true;
   });
 }

@@ -47,7 +47,7 @@ it('removes a stopped node from all listings', async () => {
   const { ha } = running();
   expect(await node('s1').container.stop()).toBe(0);
   await untilInService(ha, ['s2', 's3']);
-  expect(await ha.container.readFile('/var/log/serf.log')).toMatch(/\bleft\b.*\bs1\b/);
+  await untilLogged(/\bleft\b.*\bs1\b/);
 });
 
 it('loses no request when a node is killed, and removes it after the grace period', async () => {
@@ -61,7 +61,7 @@ it('loses no request when a node is killed, and removes it after the grace perio
   });
   expect(new Set(statuses)).toEqual(new Set([200]));
   await untilInService(ha, ['s3']);
-  expect(await ha.container.readFile('/var/log/serf.log')).toMatch(/\bfailed\b.*\bs2\b/);
+  await untilLogged(/\bfailed\b.*\bs2\b/);
 });
 
 it('adds a killed and a stopped node again when they are started', async () => {
@@ -70,3 +70,9 @@ it('adds a killed and a stopped node again when they are started', async () => {
   for (const name of ['s1', 's2']) await node(name).container.start();
   await untilInService(ha, ['s1', 's2', 's3']);
 });
+
+async function untilLogged(event: RegExp): Promise<void> {
+  await until(`${event} in the event log`, () => running().ha.container.readFile('/var/log/serf.log'), {
+    accept: (log = '') => event.test(log),
+  });
+}

@@ -1,3 +1,4 @@
+import { readdirSync, readFileSync } from 'node:fs';
 import type { Duplex, Writable } from 'node:stream';
 import {
   type ArchiveFiles,
@@ -13,6 +14,7 @@ import {
   outputOf,
 } from '@rollcall/docker';
 import { TestkitError } from './errors.ts';
+import { ProcRoot } from './proc-root.ts';
 import { until } from './until.ts';
 
 /** The streams of an attached container, as `docker run --interactive` has them. */
@@ -29,6 +31,7 @@ export class TestContainer {
   readonly id: string;
   readonly #container: Container;
   #started: ContainerInfo | undefined;
+  #root: ProcRoot | undefined;
 
   constructor(container: Container) {
     this.id = container.id;
@@ -95,12 +98,26 @@ export class TestContainer {
 
   /** A file's text, also of a paused or ended container; undefined when there is no such file. */
   async readFile(path: string): Promise<string | undefined> {
+    const local = (await this.#procRoot()).read(path, (file) => readFileSync(file, 'utf8'));
+    if (local) return local.value;
     // The engine's archives lack files on a tmpfs, so a running container reads the file itself.
     const result = await this.exec(['cat', path], { user: '0' }).catch(ignoreStatus(409));
     if (result?.exitCode === 0) return result.stdout;
     if (result?.stderr.includes('No such file')) return undefined;
     const archive = await this.#container.getArchive({ path }).catch(ignoreStatus(404));
     return archive && (await firstFileOf(archive));
+  }
+
+  /** The sorted names in a directory of the running container, without hidden ones; none when it does not exist. */
+  async list(path: string): Promise<string[]> {
+    const local = (await this.#procRoot()).read(path, (directory) => readdirSync(directory));
+    const names = local ? (local.value ?? []) : (await this.exec(['ls', path])).stdout.split('\n');
+    return names.filter((name) => /^[^.]/.test(name)).sort();
+  }
+
+  async #procRoot(): Promise<ProcRoot> {
+    if (!this.#root?.isReadable) this.#root = new ProcRoot(this.id, (await this.inspect()).State.Pid);
+    return this.#root;
   }
 
   async writeFiles(files: ArchiveFiles): Promise<void> {

@@ -23,8 +23,7 @@ export class Balancer extends ClusterNode {
 
   /** Names of the nodes that it has registered: the files in `/nodes`. */
   async registered(): Promise<string[]> {
-    const { stdout } = await this.container.exec(['ls', '/nodes']);
-    return stdout.split('\n').filter(Boolean);
+    return await this.container.list('/nodes');
   }
 
   async config(): Promise<string> {
