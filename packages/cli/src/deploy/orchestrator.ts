@@ -5,6 +5,7 @@ import type { LogOptions } from '../engine/engine.ts';
 import type { FoundContainer } from '../model/container.ts';
 import type { RolloutOptions } from './context.ts';
 import type { DrainResult } from './drain.ts';
+import type { Job } from './one-off/job.ts';
 import type { DesiredCluster } from './reconcile/plan.ts';
 
 export interface ApplyOptions extends RolloutOptions {
@@ -28,6 +29,13 @@ export interface Orchestrator {
    * @returns whether anything had to change
    */
   apply(desired: DesiredCluster, current: Cluster, options: ApplyOptions): Promise<boolean>;
+  /**
+   * Runs a command in a one-off container and prints its output. An interruption leaves the job running, and the next
+   * job with its name waits for it. The cluster's network must exist.
+   *
+   * @returns the command's exit code
+   */
+  runJob(job: Job, current: Cluster): Promise<number>;
   /** Reports all nodes, including unmanaged ones, and how the balancers see them. */
   status(): Promise<Overview>;
   /** Takes a node out of rotation and waits for its requests in flight. */

@@ -6,6 +6,7 @@ import type { Engine, LogOptions } from '../engine/engine.ts';
 import type { FoundContainer } from '../model/container.ts';
 import { createContext, type DeployContext, type RolloutOptions } from './context.ts';
 import { type DrainResult, untilDrained } from './drain.ts';
+import { type Job, runJob } from './one-off/job.ts';
 import type { ApplyOptions, Orchestrator } from './orchestrator.ts';
 import { untilAllReady, untilReady } from './readiness/wait.ts';
 import type { DesiredCluster } from './reconcile/plan.ts';
@@ -36,6 +37,10 @@ export class SingleHostOrchestrator implements Orchestrator {
     const services = desired.services.map(({ service }) => service);
     if (options.waitForAll) await untilAllReady(services, steps.flatMap(startedBy), context);
     return steps.length > 0;
+  }
+
+  async runJob(job: Job, current: Cluster): Promise<number> {
+    return await runJob(job, await createContext(current, this.#session, {}, job.secrets));
   }
 
   async status(): Promise<Overview> {

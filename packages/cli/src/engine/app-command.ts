@@ -44,11 +44,9 @@ function appCmd({ env }: CommandSpec, image: ImageConfig): readonly string[] | u
 
 /** The CMD of an image that is built on a node image, unless it visibly starts the node itself. */
 function nodeCmd(image: ImageConfig): readonly string[] | undefined {
-  const entrypoint = entrypointOf(image);
   const words = image.Cmd ?? [];
-  const isInit = entrypoint.length === 1 && INIT.includes(entrypoint.join());
   const startsNode = words.flatMap((word) => word.split(/[\s;&]+/)).some((word) => INIT.includes(word));
-  return isInit && words.length > 0 && !startsNode ? words : undefined;
+  return startsWithInit(image) && words.length > 0 && !startsNode ? words : undefined;
 }
 
 /**
@@ -69,14 +67,32 @@ export function commandVariables(spec: CommandSpec & Pick<Spec, 'image'>, image:
   }
   const command = spec.command ?? appCmd(spec, image);
   if (!command) return {};
-  if (!original && image.Labels?.[WRAPPED_LABEL] !== undefined) {
-    const problem = `the image "${spec.image}" was wrapped by an earlier version, which did not record its ENTRYPOINT`;
-    throw new CliError('IMAGE_UNFIT', problem, {
-      advice:
-        'Use the original image, or specify the entrypoint: --entrypoint PROGRAM, or --entrypoint "" for none.',
-    });
-  }
-  return { [COMMAND]: [...(original ?? []), ...command].map(quote).join(' ') };
+  return { [COMMAND]: [...recordedEntrypoint(spec, image), ...command].map(quote).join(' ') };
+}
+
+/**
+ * The words that `docker run` would put before a command in the image without Rollcall's init.
+ *
+ * @throws CliError `IMAGE_UNFIT` if the image does not record them
+ */
+export function appEntrypoint(spec: Pick<Spec, 'entrypoint' | 'image'>, image: ImageConfig): string[] {
+  if (spec.entrypoint !== undefined) return entrypointOf({ Entrypoint: spec.entrypoint });
+  return startsWithInit(image) ? recordedEntrypoint(spec, image) : entrypointOf(image);
+}
+
+function startsWithInit(image: ImageConfig): boolean {
+  const entrypoint = entrypointOf(image);
+  return entrypoint.length === 1 && INIT.includes(entrypoint.join());
+}
+
+function recordedEntrypoint(spec: Pick<Spec, 'image'>, image: ImageConfig): string[] {
+  const original = originalEntrypoint(image);
+  if (original || image.Labels?.[WRAPPED_LABEL] === undefined) return original ?? [];
+  const problem = `the image "${spec.image}" was wrapped by an earlier version, which did not record its ENTRYPOINT`;
+  throw new CliError('IMAGE_UNFIT', problem, {
+    advice:
+      'Use the original image, or specify the entrypoint: --entrypoint PROGRAM, or --entrypoint "" for none.',
+  });
 }
 
 /** For images/runtime/build/in-container.c, which splits a command line as xargs does. */

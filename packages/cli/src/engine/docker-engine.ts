@@ -16,7 +16,7 @@ import type { EngineContainer } from '../model/engine-container.ts';
 import { variablesOf } from '../model/image-config.ts';
 import type { Mount } from '../model/mounts.ts';
 import { type ContainerDefaults, readContainerDefaults } from './container-defaults.ts';
-import { createOptions } from './create-options.ts';
+import { containerOptions } from './container-options.ts';
 import { DockerImageStore } from './docker-image-store.ts';
 import type {
   ContainerCreation,
@@ -156,7 +156,7 @@ export class DockerEngine extends DockerImageStore implements Engine {
     const reading = this.#defaults.get(container.imageId) ?? readContainerDefaults(this.docker, Image);
     this.#defaults.set(container.imageId, reading);
     const defaults = await this.ask(`create a container from the image ${container.spec.image}`, reading);
-    const options = { ...createOptions(cluster, container, defaults), Image };
+    const options = { ...containerOptions(cluster, container, defaults), Image };
     const created = this.docker.createContainer(options);
     const { id } = await this.ask(`create the container ${options.name}`, created);
     return id;

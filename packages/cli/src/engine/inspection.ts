@@ -3,6 +3,7 @@ import type Dockerode from 'dockerode';
 import type { ContainerState } from '../model/container.ts';
 import type { EngineContainer } from '../model/engine-container.ts';
 import { isAnonymous, isRuntimeVolume, type Mount, mountPath } from '../model/mounts.ts';
+import { ONE_OFF_LABEL } from '../model/one-off.ts';
 import type { ContainerHealth, ContainerLife } from './engine.ts';
 
 type Inspected = Dockerode.ContainerInspectInfo;
@@ -55,7 +56,7 @@ export function asHealth({ Config, State }: Inspected): ContainerHealth | undefi
 
 /**
  * The names of the volumes that cannot hold an app's data, and so are removed with their container: Rollcall's own,
- * and the anonymous ones that were created for a container which has never run.
+ * and the anonymous ones that were created for a one-off container or for one that has never run.
  */
 export function disposableVolumes(container: Inspected): string[] {
   const { Binds, Mounts } = container.HostConfig;
@@ -64,7 +65,9 @@ export function disposableVolumes(container: Inspected): string[] {
     ...(Mounts ?? []).map(({ Source }) => Source),
   ];
   const hasRun = asDate(container.State.StartedAt) !== undefined;
-  const isUnused = (mount: Mount) => !hasRun && isAnonymous(mount) && !namedByCreator.includes(mount.source);
+  const isTemporary = !hasRun || container.Config.Labels?.[ONE_OFF_LABEL] !== undefined;
+  const isUnused = (mount: Mount) =>
+    isTemporary && isAnonymous(mount) && !namedByCreator.includes(mount.source);
   return mountsOf(container)
     .filter((mount) => isRuntimeVolume(mount) || isUnused(mount))
     .map(({ source }) => source);

@@ -62,6 +62,12 @@ export interface DesiredContainer {
   readonly isPlaceholder?: true;
   /** Maps container paths to the anonymous volumes of the predecessor, as NAME:PATH. */
   readonly inheritedVolumes?: Readonly<Record<string, string>>;
+  /** Makes it a one-off container, which runs a command instead of the service. */
+  readonly oneOff?: OneOff;
+}
+
+export interface OneOff {
+  readonly command: readonly string[];
 }
 
 export type ContainerState = 'created' | 'running' | 'paused' | 'restarting' | 'removing' | 'exited' | 'dead';

@@ -1,0 +1,14 @@
+/** A one-off container runs one command with the spec of a service. It is not a node and takes no traffic. */
+import type { EngineContainer } from './engine-container.ts';
+import { CLUSTER_LABEL } from './labels.ts';
+
+export const ONE_OFF_LABEL = 'rollcall.one-off';
+
+/** Without the labels of a node, the container is not part of any plan. */
+export function oneOffLabels(cluster: string): Record<string, string> {
+  return { [CLUSTER_LABEL]: cluster, [ONE_OFF_LABEL]: 'true' };
+}
+
+export function oneOffContainers(cluster: string, all: readonly EngineContainer[]): EngineContainer[] {
+  return all.filter(({ labels }) => labels[CLUSTER_LABEL] === cluster && ONE_OFF_LABEL in labels);
+}
