@@ -18,6 +18,7 @@ export {
 export { type NoEngineCode, NoEngineError, SshError, statusOf } from './errors.ts';
 export { engineAt, type FoundEngine, findEngine, usualHosts } from './find-engine.ts';
 export { hasBuildKit, progressError } from './images.ts';
+export { layerArchive, lowerLayers } from './layer-archive.ts';
 export {
   type Chunks,
   type ExecConnection,
@@ -32,5 +33,6 @@ export {
   openExec,
   outputOf,
 } from './output.ts';
-export { pullImage } from './pull.ts';
+export { inspectInRegistry, pullImage, pushImage } from './registry.ts';
+export { type SavedImage, type SavedLayer, unpackSavedImage } from './saved-image.ts';
 export { type DockerVariables, isEngineNamed } from './settings.ts';

@@ -4,6 +4,7 @@ import {
   type ProgressEvent,
   progressError,
   pullImage,
+  pushImage,
   statusOf,
 } from '@rollcall/docker';
 import type { DesiredContainer, Environment } from '../model/container.ts';
@@ -14,7 +15,7 @@ import { identityLabels, LOCK_LABEL } from '../model/labels.ts';
 import { mountPath } from '../model/mounts.ts';
 import { callApi } from './call-api.ts';
 import { createOptions } from './create-options.ts';
-import { buildFrom, containerHasScandir, hasScandir } from './docker-images.ts';
+import { buildFrom, containerHasScandir, hasScandir, listLayers } from './docker-images.ts';
 import { engineError } from './engine-error.ts';
 import {
   contentDigest,
@@ -22,6 +23,7 @@ import {
   type InspectedContainer,
   type InspectedImage,
 } from './image-content.ts';
+import { isUnpublished } from './image-origin.ts';
 import { hasRuntime } from './image-runtime.ts';
 import type { ImageContent, ImageStore, ListedImage } from './image-store.ts';
 import { recoverImage } from './recover-image.ts';
@@ -104,11 +106,34 @@ export class DockerImageStore implements ImageStore {
     return found && { id: found.Id, config: found.Config };
   }
 
-  async pullImage(reference: string, onProgress: (event: ProgressEvent) => void): Promise<void> {
-    const what = `pull ${reference}`;
-    const stream = await this.ask(what, pullImage(this.docker, reference));
-    const problem = await this.ask(what, progressError(this.docker, stream, onProgress));
-    if (problem !== undefined) throw engineError(this.host, what, new Error(problem));
+  async pullImage(
+    reference: string,
+    onProgress: (event: ProgressEvent) => void,
+    platform?: string,
+  ): Promise<void> {
+    await this.#follow(
+      `pull ${reference}`,
+      pullImage(this.docker, reference, platform ? { platform } : {}),
+      onProgress,
+    );
+  }
+
+  async pushImage(reference: string): Promise<void> {
+    await this.#follow(`push ${reference}`, pushImage(this.docker, reference));
+  }
+
+  async isImageUnpublished(name: string): Promise<boolean> {
+    const found = await this.#image(name);
+    return found !== undefined && (await isUnpublished(this.docker, name, found));
+  }
+
+  async isImageComplete(name: string): Promise<boolean> {
+    const found = await this.#image(name);
+    return found !== undefined && (found.Manifests?.some(({ Available }) => Available) ?? true);
+  }
+
+  async imageLayers(): Promise<string[][]> {
+    return await this.ask('inspect its images', listLayers(this.docker));
   }
 
   async tagImage(image: string, name: string): Promise<void> {
@@ -149,10 +174,7 @@ export class DockerImageStore implements ImageStore {
   }
 
   async loadImages(archive: NodeJS.ReadableStream): Promise<void> {
-    const what = 'load images';
-    const stream = await this.ask(what, this.docker.loadImage(archive));
-    const problem = await this.ask(what, progressError(this.docker, stream));
-    if (problem !== undefined) throw engineError(this.host, what, new Error(problem));
+    await this.#follow('load images', this.docker.loadImage(archive));
   }
 
   async buildImage(tag: string, recipe: Recipe, labels: Readonly<Record<string, string>>): Promise<string> {
@@ -213,8 +235,18 @@ export class DockerImageStore implements ImageStore {
   /** An engine may have no image yet, because Rollcall's are only built or pulled under the lock. */
   async #emptyImage(): Promise<string> {
     const imported = this.docker.importImage(archiveOf({}), { repo: EMPTY_IMAGE, tag: 'latest' });
-    await this.ask('create an empty image', progressError(this.docker, await imported));
+    await this.#follow('create an empty image', imported);
     return EMPTY_IMAGE;
+  }
+
+  /** Awaits a call that responds with a progress stream, in which the engine reports errors. */
+  async #follow(
+    what: string,
+    call: Promise<NodeJS.ReadableStream>,
+    onEvent?: (event: ProgressEvent) => void,
+  ) {
+    const problem = await this.ask(what, progressError(this.docker, await this.ask(what, call), onEvent));
+    if (problem !== undefined) throw engineError(this.host, what, new Error(problem));
   }
 
   async #image(name: string): Promise<InspectedImage | undefined> {

@@ -12,6 +12,9 @@ import { ORIGINAL_TAG, type Recipe } from './wrap-recipe.ts';
 
 export const RUNTIME_IMAGE = 'rollcall/runtime';
 
+/** Over SSH, each concurrent request is a process on both machines. */
+const CONCURRENT_INSPECTIONS = 3;
+
 /**
  * Builds an image from a recipe.
  *
@@ -86,4 +89,22 @@ export async function containerHasScandir(container: Container): Promise<boolean
     if (statusOf(error) === 404) return false;
     throw error;
   }
+}
+
+/** As `ImageStore.imageLayers`. */
+export async function listLayers(docker: Docker): Promise<string[][]> {
+  const queue = await docker.listImages();
+  const layers: string[][] = [];
+  const inspectQueued = async () => {
+    for (let image = queue.pop(); image; image = queue.pop()) {
+      try {
+        layers.push((await docker.getImage(image.Id).inspect()).RootFS.Layers ?? []);
+      } catch (error) {
+        // An image that was just removed, or is damaged, has nothing to reuse.
+        if (statusOf(error) === undefined) throw error;
+      }
+    }
+  };
+  await Promise.all(Array.from({ length: CONCURRENT_INSPECTIONS }, inspectQueued));
+  return layers;
 }

@@ -12,13 +12,38 @@ export type InspectedContainer = Dockerode.ContainerInspectInfo & {
   readonly ImageManifestDescriptor?: { readonly digest: string } | null;
 };
 
-/** A digest of what an image gives to its containers: platform, layers and configuration. */
+/** The settings of a Dockerfile, apart from its labels. */
+const SETTINGS = [
+  'User',
+  'ExposedPorts',
+  'Env',
+  'Entrypoint',
+  'Cmd',
+  'Volumes',
+  'WorkingDir',
+  'StopSignal',
+  'Healthcheck',
+  'Shell',
+  'OnBuild',
+];
+
+/**
+ * A digest of what an image gives to its containers: platform, layers and configuration. It is the same on every engine,
+ * although their versions differ in the order of keys and in whether they report empty values.
+ */
 export function contentDigest({ Architecture, RootFS, Config }: InspectedImage): string {
-  // `Image` is the parent's ID, and the label has IDs, too.
-  const { Image: _parent, Labels, ...config } = Config ?? {};
-  const { [MADE_FROM]: _madeFrom, ...labels } = Labels ?? {};
+  const settings: Record<string, unknown> = { ...Config };
+  // The wrap label has IDs, and Compose's labels only record which version built the image for which service.
+  const labels = Object.entries(Config?.Labels ?? {}).filter(
+    ([name]) => name !== MADE_FROM && !name.startsWith('com.docker.compose.'),
+  );
+  const config = SETTINGS.map((key) => (isEmpty(settings[key]) ? null : settings[key]));
   const content = JSON.stringify([Architecture, RootFS.Layers, config, labels]);
   return createHash('sha256').update(content).digest('hex');
+}
+
+function isEmpty(value: unknown): boolean {
+  return !value || Object.keys(value).length === 0;
 }
 
 /** Whether an image has the manifest that a container was created from. The container's own image may be gone. */

@@ -59,8 +59,17 @@ export interface ImageStore {
    * Pulls an image from its registry.
    *
    * @param onProgress called for each progress event
+   * @param platform such as `linux/amd64`; the default is the engine's
    */
-  pullImage(reference: string, onProgress: (event: ProgressEvent) => void): Promise<void>;
+  pullImage(reference: string, onProgress: (event: ProgressEvent) => void, platform?: string): Promise<void>;
+  /** Pushes one tag to its registry. */
+  pushImage(reference: string): Promise<void>;
+  /** Whether an image was built or loaded on this engine, and is known to be in no registry. */
+  isImageUnpublished(name: string): Promise<boolean>;
+  /** Whether the engine has the files of all of an image's layers. The containerd store accepts an image without them. */
+  isImageComplete(name: string): Promise<boolean>;
+  /** The digests of the uncompressed layers of each image, the base layer first. */
+  imageLayers(): Promise<string[][]>;
   /** Tags an image. The tag may move from another image. */
   tagImage(image: string, name: string): Promise<void>;
   /** Removes a tag, and the image with its last tag. It is idempotent. */

@@ -5,12 +5,27 @@ import { VERSION } from '../model/version.ts';
 import { isInUse, ownName, versionOf } from './own-images.ts';
 import { tryPull } from './pull.ts';
 import { configuredRegistry } from './registry.ts';
+import { shipImage } from './ship/ship.ts';
 
 /** The part of a command's host that obtaining an image needs. */
 export interface ImageHost {
   readonly progress: Progress;
   /** The directory with the sources of Rollcall's images, if the package includes them. */
   readonly imageSources?: string;
+  readonly signal?: AbortSignal;
+  /** Connects to the engine that `docker` uses. */
+  connect?(): Promise<Engine>;
+}
+
+/** Returns the engine that `docker` uses; undefined if there is none, or if it is the given one. */
+export async function otherEngine(engine: Engine, host: ImageHost): Promise<Engine | undefined> {
+  try {
+    const local = await host.connect?.();
+    return local?.host === engine.host ? undefined : local;
+  } catch (error) {
+    if (error instanceof CliError && error.code === 'ENGINE_ABSENT') return undefined;
+    throw error;
+  }
 }
 
 /**
@@ -33,8 +48,8 @@ export async function ownImage(engine: Engine, image: string, host: ImageHost): 
 }
 
 /**
- * Ensures that the image's name refers to this version of Rollcall. The image is pulled from ROLLCALL_REGISTRY, or else
- * built from the bundled sources. Existing containers keep their image.
+ * Ensures that the image's name refers to this version of Rollcall. The image is pulled from ROLLCALL_REGISTRY,
+ * sent from the engine that `docker` uses, or built from the bundled sources. Existing containers keep their image.
  *
  * @param image `rollcall/<name>`
  * @returns its ID
@@ -45,7 +60,10 @@ export async function obtainImage(engine: Engine, image: string, host: ImageHost
   const present = await engine.finishedImage(image);
   if (present && versionOf(name, present) === VERSION) return present.id;
   const problems: string[] = [];
-  const id = (await pull(engine, name, host, problems)) ?? (await build(engine, name, host, problems));
+  const id =
+    (await pull(engine, name, host, problems)) ??
+    (await ship(engine, name, host)) ??
+    (await build(engine, name, host, problems));
   if (id !== undefined) return id;
   throw new CliError(
     'IMAGE_ABSENT',
@@ -83,6 +101,24 @@ async function pull(
   if (isRight) return pulled?.id;
   problems.push(`${reference} is ${version === undefined ? `not rollcall/${name}` : `version ${version}`}.`);
   return undefined;
+}
+
+/** @returns the image's ID; undefined if the engine that `docker` uses cannot provide it */
+async function ship(engine: Engine, name: string, host: ImageHost): Promise<string | undefined> {
+  const local = await otherEngine(engine, host);
+  if (!local) return undefined;
+  const image = `rollcall/${name}`;
+  const architecture = await engine.architecture();
+  if ((await local.architecture()) === architecture) {
+    await ownImage(local, image, host).catch((error: unknown) => {
+      if (!(error instanceof CliError && error.code === 'IMAGE_ABSENT')) throw error;
+    });
+  }
+  const [found, content] = await Promise.all([local.finishedImage(image), local.imageContent(image)]);
+  if (!found || versionOf(name, found) !== VERSION || content?.architecture !== architecture)
+    return undefined;
+  await shipImage({ from: local, to: engine, id: found.id, name: image, title: image }, host);
+  return await engine.imageId(image);
 }
 
 /** @returns the image's ID; undefined if this package does not include the image's sources */

@@ -13,15 +13,17 @@ export async function tryPull(
   engine: Engine,
   reference: string,
   progress: Progress,
+  platform?: string,
 ): Promise<string | undefined> {
   const download = new Download();
   const what = `the pull of ${reference}`;
+  const report = (event: ProgressEvent) => {
+    download.add(event);
+    progress.waiting(what, download.text === undefined ? what : `${download.text} of ${reference}`);
+  };
   progress.waiting(what);
   try {
-    await engine.pullImage(reference, (event) => {
-      download.add(event);
-      progress.waiting(what, download.text === undefined ? what : `${download.text} of ${reference}`);
-    });
+    await engine.pullImage(reference, report, platform);
   } catch (error) {
     progress.end();
     if (error instanceof CliError && error.code === 'ENGINE_FAILED') return `${error.message}.`;

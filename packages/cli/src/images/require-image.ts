@@ -6,7 +6,7 @@ import { tryPull } from './pull.ts';
 
 const IMAGE_ID = /^(?:sha256:[0-9a-f]+|[0-9a-f]{12,64})$/;
 /** The names that Rollcall gives to images on an engine. On Docker Hub, anyone could own them. */
-const LOCAL_NAME = /^rollcall(?:\/|-kept\/|-release\/|-node:)/;
+const LOCAL_NAME = /^rollcall(?:\/|-kept\/|-partial\/|-release\/|-node:)/;
 
 /**
  * Returns the ID of an image that must already contain the runtime.
@@ -32,7 +32,7 @@ export async function requireImage(engine: Engine, image: string, host: ImageHos
   if (present !== undefined) return present;
   const absent = (advice: readonly string[]) =>
     new CliError('IMAGE_ABSENT', `the engine at ${engine.host} has no image "${image}"`, { advice });
-  if (IMAGE_ID.test(image) || LOCAL_NAME.test(shortName(image))) {
+  if (isLocalName(image)) {
     throw absent(['This name is local to an engine, so it is never pulled. Build or load the image.']);
   }
   const problem = await tryPull(engine, image, host.progress);
@@ -45,4 +45,9 @@ export async function requireImage(engine: Engine, image: string, host: ImageHos
   const pulled = await engine.imageId(image);
   if (pulled === undefined) throw absent(['It was pulled, but then removed.']);
   return pulled;
+}
+
+/** Whether a name has a meaning only on one engine, so that it must never be pulled. */
+export function isLocalName(image: string): boolean {
+  return IMAGE_ID.test(image) || LOCAL_NAME.test(shortName(image));
 }

@@ -1,11 +1,14 @@
 /** Builds the images of an app's services, and brings them to the cluster's engine. */
 import type { Engine } from '../../engine/engine.ts';
-import type { ImageHost } from '../../images/obtain.ts';
-import { requireImage } from '../../images/require-image.ts';
-import { CliError } from '../../model/errors.ts';
-import type { ImageConfig } from '../../model/image-config.ts';
-import { releaseName } from '../../model/release-name.ts';
+import { type ImageHost, otherEngine } from '../../images/obtain.ts';
+import { withTag } from '../../model/image-name.ts';
 import type { Compose } from '../compose/program.ts';
+import { prepareBuiltImage } from './built-image.ts';
+import type { PullPolicy } from './image-route.ts';
+import { prepareNamedImage } from './named-image.ts';
+import type { PendingImage, PreparedImage } from './pending-image.ts';
+
+export type { PreparedImage };
 
 /** Where the image of a service comes from, as the Compose file specifies it. */
 export interface ImageSource {
@@ -14,14 +17,7 @@ export interface ImageSource {
   /** The `build` section as Compose has resolved it. Compose interprets it. */
   readonly build: Readonly<Record<string, unknown>> | undefined;
   readonly platform: string | undefined;
-  readonly pull: 'missing' | 'always' | 'never';
-}
-
-export interface PreparedImage {
-  /** The image's name on the cluster's engine. For a built image, this is its `releaseName`. */
-  readonly name: string;
-  /** Undefined until an image that has to be pulled is delivered. */
-  readonly config: ImageConfig | undefined;
+  readonly pull: PullPolicy;
 }
 
 export interface PreparedImages {
@@ -39,7 +35,7 @@ export interface ImageSession extends ImageHost {
 }
 
 /**
- * Builds the images. Nothing changes on a remote engine until `deliver` is called.
+ * Builds the images. Nothing changes on a remote engine until `deliver` is called, unless it has to do the build.
  *
  * @param engine the cluster's engine
  * @throws CliError `BUILD_FAILED`, `IMAGE_ABSENT`, `IMAGE_UNFIT`
@@ -53,23 +49,35 @@ export async function prepareImages(
   }: { readonly name: string; readonly compose: Compose; readonly engine: Engine },
   session: ImageSession,
 ): Promise<PreparedImages> {
-  const byService = new Map<string, PreparedImage>();
-  const built = new Map<string, string>();
-  for (const { service, image = `${cluster}-${service}`, build } of sources) {
-    const key = JSON.stringify(build);
-    if (build && !built.has(key)) {
-      await compose.run(['build', service], cluster, engine.variables);
-      const content = await engine.imageContent(image);
-      if (!content) throw new CliError('BUILD_FAILED', `Compose did not create the image ${image}`);
-      await engine.tagImage(image, releaseName(cluster, content.digest));
-      built.set(key, releaseName(cluster, content.digest));
-    }
-    const name = built.get(key) ?? image;
-    byService.set(service, { name, config: (await engine.finishedImage(name))?.config });
+  const [local, native] = await Promise.all([otherEngine(engine, session), engine.architecture()]);
+  const site = { name: cluster, compose, engine, local };
+  const byService = new Map<string, PendingImage>();
+  const byInputs = new Map<string, PendingImage>();
+  /** A service without `build` may name the image that another one builds. */
+  const builtByName = new Map<string, PendingImage>();
+  const buildsFirst = sources.toSorted((a, b) => Number(!a.build) - Number(!b.build));
+  for (const { service, image = `${cluster}-${service}`, build: section, platform, pull } of buildsFirst) {
+    const architecture = platform?.split('/')[1] ?? native;
+    const inputs = JSON.stringify([section ?? [image, pull], architecture]);
+    const prepare = async () =>
+      section
+        ? await prepareBuiltImage({ service, image, section, architecture }, site, session)
+        : (builtByName.get(withTag(image)) ??
+          (await prepareNamedImage({ image, pull, platform, architecture }, site, session)));
+    const prepared = byInputs.get(inputs) ?? (await prepare());
+    byInputs.set(inputs, prepared);
+    byService.set(service, prepared);
+    if (section) builtByName.set(withTag(image), prepared);
   }
-  const missing = [...byService.values()].filter(({ config }) => !config).map(({ name }) => name);
+  // Different `build` sections can produce the same image.
+  const pending = new Map(
+    [...byService.values()].flatMap(({ name, transfer }) => (transfer ? [[name, transfer] as const] : [])),
+  );
   const deliver = async () => {
-    for (const name of missing) await requireImage(engine, name, session);
+    for (const [name, transfer] of pending) {
+      await transfer.run();
+      pending.delete(name);
+    }
   };
-  return { byService, transfers: missing.map((name) => `pull ${name}`), deliver };
+  return { byService, transfers: [...pending.values()].flatMap(({ summary }) => summary ?? []), deliver };
 }

@@ -1,4 +1,6 @@
-import { execFile } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import type { DockerVariables } from '@rollcall/docker';
 import { CliError } from '../../model/errors.ts';
@@ -12,6 +14,15 @@ const FIRST_MAJOR = 2;
 /** A project may have megabytes of configuration. */
 const MAX_OUTPUT = 64 * 1024 * 1024;
 const ERROR_LINES = 8;
+/** BuildKit ends a failed build with the step's last output and an excerpt from the Dockerfile. */
+const BUILD_ERROR_LINES = 25;
+
+export interface BuildTarget {
+  readonly project: string;
+  readonly engine: DockerVariables;
+  /** Applies to a service without `platform`. */
+  readonly platform: string;
+}
 
 /** The user's own `docker compose`. */
 export class Compose {
@@ -82,11 +93,53 @@ export class Compose {
     return stdout + stderr;
   }
 
-  async #execute(words: readonly string[], project?: string, engine?: DockerVariables) {
+  /**
+   * Builds the image of a service.
+   *
+   * @param onLine called for each line of Compose's output
+   * @throws CliError `BUILD_FAILED` with the end of that output
+   */
+  async build(
+    service: string,
+    { project, engine, platform }: BuildTarget,
+    onLine: (line: string) => void,
+  ): Promise<void> {
+    const env = {
+      ...process.env,
+      ...engine,
+      DOCKER_DEFAULT_PLATFORM: platform,
+      BUILDKIT_PROGRESS: 'plain',
+      COMPOSE_PROGRESS: 'plain',
+      // An attestation takes time, and gives a fully cached build a new image ID.
+      BUILDX_NO_DEFAULT_ATTESTATIONS: '1',
+    };
+    const child = spawn(...this.#command(['build', service], project), {
+      signal: this.#signal,
+      cwd: this.#directory,
+      env,
+      stdio: ['ignore', 'pipe', 'pipe'],
+    });
+    const tail: string[] = [];
+    for (const input of [child.stdout, child.stderr]) {
+      createInterface({ input }).on('line', (line) => {
+        if (line.trim() !== '' && tail.push(line) > BUILD_ERROR_LINES) tail.shift();
+        onLine(line);
+      });
+    }
+    const [code] = await once(child, 'close').catch(({ message }: Error) => [void tail.push(message)]);
+    this.#signal.throwIfAborted();
+    if (code !== 0) throw new CliError('BUILD_FAILED', `the build of ${service} failed`, { advice: tail });
+  }
+
+  #command(words: readonly string[], project: string | undefined): [file: string, args: string[]] {
     const [file, ...plugin] = this.#program;
     const named = project === undefined ? [] : ['--project-name', project];
     const files = this.#files.flatMap((path) => ['--file', path]);
-    const args = [...plugin, ...named, ...files, ...words];
+    return [file, [...plugin, ...named, ...files, ...words]];
+  }
+
+  async #execute(words: readonly string[], project?: string, engine?: DockerVariables) {
+    const [file, args] = this.#command(words, project);
     const options = {
       signal: this.#signal,
       cwd: this.#directory,

@@ -1,0 +1,94 @@
+/** Prepares an image that the file names, but does not build. */
+import type { Engine } from '../../engine/engine.ts';
+import type { ImageHost } from '../../images/obtain.ts';
+import { ownName } from '../../images/own-images.ts';
+import { tryPull } from '../../images/pull.ts';
+import { isLocalName, requireImage } from '../../images/require-image.ts';
+import { shipImage } from '../../images/ship/ship.ts';
+import { CliError } from '../../model/errors.ts';
+import type { BuildSite } from './build.ts';
+import { chooseRoute, type PullPolicy } from './image-route.ts';
+import type { PendingImage } from './pending-image.ts';
+
+export interface NamedImage {
+  readonly image: string;
+  readonly pull: PullPolicy;
+  readonly platform: string | undefined;
+  /** The architecture that the image must have. */
+  readonly architecture: string;
+}
+
+type Engines = Pick<BuildSite, 'engine' | 'local'>;
+
+/** @throws CliError `IMAGE_ABSENT`, `IMAGE_UNFIT` */
+export async function prepareNamedImage(
+  wanted: NamedImage,
+  engines: Engines,
+  host: ImageHost,
+): Promise<PendingImage> {
+  const { image: name, architecture } = wanted;
+  const { engine, local: from = engine } = engines;
+  if (ownName(name) !== undefined) return await prepareOwnImage(name, engine, host);
+  const [present, local, onServer, onLocal] = await Promise.all([
+    engine.imageContent(name),
+    from.imageContent(name),
+    engine.finishedImage(name),
+    from.finishedImage(name),
+  ]);
+  const pull = isLocalName(name) ? 'never' : wanted.pull;
+  // The check may contact the registry, so it is skipped where it cannot change the route.
+  const isRelevant = local !== undefined && (local.digest !== present?.digest || pull === 'always');
+  const isUnpublished = isRelevant && (await from.isImageUnpublished(name));
+  const route = chooseRoute({ pull, architecture, present, local, isUnpublished });
+  const ship = () => shipImage({ from, to: engine, id: onLocal?.id ?? name, name, title: name }, host);
+  switch (route) {
+    case 'keep':
+      return { name, config: onServer?.config };
+    case 'ship':
+      return { name, config: onLocal?.config, transfer: { summary: `send ${name}`, run: ship } };
+    case 'pull':
+    case 'pull-or-ship': {
+      const run = () => pullOr(route === 'pull' ? undefined : ship, wanted, engine, host);
+      return { name, config: onServer?.config, transfer: { summary: `pull ${name}`, run } };
+    }
+    case 'absent':
+      throw absent(name, engine, ['It is never pulled. Build or load it, or add a `build` section.']);
+    case 'wrong-architecture':
+      throw new CliError(
+        'IMAGE_UNFIT',
+        `the image "${name}" is built for ${local?.architecture}, but ${engine.host} needs ${architecture}`,
+        { advice: `Add a \`build\` section, or build it with \`--platform linux/${architecture}\`.` },
+      );
+  }
+}
+
+async function prepareOwnImage(name: string, engine: Engine, host: ImageHost): Promise<PendingImage> {
+  const config = (await engine.finishedImage(name))?.config;
+  if (config) return { name, config };
+  const run = async () => void (await requireImage(engine, name, host));
+  return { name, config, transfer: { summary: `install ${name}`, run } };
+}
+
+async function pullOr(
+  ship: (() => Promise<void>) | undefined,
+  { image, platform }: NamedImage,
+  engine: Engine,
+  { progress }: ImageHost,
+): Promise<void> {
+  const problem = await tryPull(engine, image, progress, platform);
+  if (problem === undefined) return;
+  if (!ship) {
+    throw absent(image, engine, [
+      problem,
+      'Check the name, or run `docker login` if its registry is private.',
+    ]);
+  }
+  progress.print(`  ${problem}\n`);
+  await ship();
+}
+
+function absent(image: string, engine: Engine, advice: readonly string[]): CliError {
+  return new CliError('IMAGE_ABSENT', `the engine at ${engine.host} cannot get the image "${image}"`, {
+    advice,
+  });
+}

@@ -1,0 +1,19 @@
+import type { ImageConfig } from '../../model/image-config.ts';
+
+export interface PreparedImage {
+  /** The image's name on the cluster's engine. For a built image, this is its `releaseName`. */
+  readonly name: string;
+  /** Undefined until an image that has to be pulled is delivered. */
+  readonly config: ImageConfig | undefined;
+}
+
+export interface PendingImage extends PreparedImage {
+  /** Absent if the cluster's engine has the image. */
+  readonly transfer?: Transfer;
+}
+
+export interface Transfer {
+  /** A line for the plan; undefined if the image is on the cluster's engine, and only lacks its name. */
+  readonly summary: string | undefined;
+  run(): Promise<void>;
+}
