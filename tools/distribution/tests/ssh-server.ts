@@ -4,12 +4,14 @@ import { type Container, entriesOf, execIn, outputOf } from '@rollcall/docker';
 import { type Stage, until } from '@rollcall/testkit';
 
 /** The image also provides the client, with its loader and libraries, because this machine may have no ssh. */
-const DOCKERFILE = `FROM rollcall/os
-RUN apt-get update && apt-get install --yes docker-cli openssh-client openssh-server procps
+export const INSTALL_SSH = `RUN apt-get update && apt-get install --yes docker-cli openssh-client openssh-server procps
 RUN set -eu; mkdir -p /client /run/sshd /root/.ssh; cd /client; \\
     cp /usr/bin/ssh $(ldd /usr/bin/ssh | grep -o '/[^ ]*') /etc/ssh/ssh_host_ed25519_key.pub .; mv ld-linux* loader; \\
     ssh-keygen -q -t ed25519 -N '' -f key; cp key.pub /root/.ssh/authorized_keys
 `;
+
+/** Penalties would lock the tests out after those that fail to log in. */
+export const SSHD = ['/usr/sbin/sshd', '-D', '-e', '-o', 'PerSourcePenalties=no'];
 
 /** The host names that a test can use. The first match of a setting wins. */
 const clientConfig = (directory: string, port: string) => `
@@ -41,17 +43,17 @@ Host *
   UserKnownHostsFile ${directory}/known_hosts
 `;
 
-/** Debian's sshd with its default limits, in a container whose `docker` uses the engine of the tests. */
+/** Debian's sshd with its default limits, in a container. */
 export class SshServer {
   /** For PATH: has an `ssh` that reads the configuration above instead of ~/.ssh/config. */
   readonly bin: string;
   readonly #container: Container;
 
+  /** Starts one whose `docker` uses the engine of the tests. */
   static async start(stage: Stage, engineSocket: string): Promise<SshServer> {
     const container = await stage.docker.createContainer({
-      Image: await stage.image('sshd', DOCKERFILE),
-      // Penalties would lock the tests out after those that fail to log in.
-      Cmd: ['/usr/sbin/sshd', '-D', '-e', '-o', 'PerSourcePenalties=no'],
+      Image: await stage.image('sshd', `FROM rollcall/os\n${INSTALL_SSH}`),
+      Cmd: SSHD,
       Labels: stage.labels,
       ExposedPorts: { '22/tcp': {} },
       HostConfig: {
@@ -60,6 +62,11 @@ export class SshServer {
       },
     });
     await container.start();
+    return await SshServer.attach(stage, container);
+  }
+
+  /** @param container runs `SSHD` from an image with `INSTALL_SSH`, and publishes port 22 */
+  static async attach(stage: Stage, container: Container): Promise<SshServer> {
     const server = new SshServer(container, await installClient(container, await stage.folder()));
     await until('sshd to listen', async () => (await server.#log()).includes('Server listening'));
     return server;
