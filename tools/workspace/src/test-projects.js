@@ -4,10 +4,10 @@ import { dependenciesIn, lineage } from './lineage.js';
 
 /**
  * How many test files of each group run at once, chosen for two cores. Unit tests only compute. Tests on the engine
- * also wait for gossip, health checks and downloads, so a third file uses the idle time. More would only slow the nodes
- * down, until they miss each other's probes.
+ * also wait for gossip, health checks and downloads, so two more files use the idle time. Still more would only slow the
+ * nodes down, until they miss each other's probes.
  */
-const WORKERS = /** @type {const} */ ([2, 3]);
+const WORKERS = /** @type {const} */ ([2, 4]);
 
 /**
  * The projects of vitest: `unit` needs no build, `engine` needs the images, and each image has its own. An image also
