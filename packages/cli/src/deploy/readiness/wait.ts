@@ -66,7 +66,8 @@ export async function untilReady(
   const served = new Set(others);
   for (;;) {
     const startedAt = performance.now();
-    const { containers } = await context.read();
+    const cluster = await context.read();
+    const { containers } = cluster;
     const awaited = await running.require(all, containers);
     const titles = new Map(awaited.map((each) => [each.node, displayName(each)]));
     const { missing: outOfRotation, own } = await check(awaited, containers, engine);
@@ -91,7 +92,7 @@ export async function untilReady(
       const how = role === 'balancer' || isWorker ? 'ready' : 'in rotation';
       progress.done(displayName(container), how);
     }
-    await verification?.responses?.check(inRotation);
+    await verification?.responses?.check(inRotation, cluster);
     const hasServed = ready.ms(missing.length === 0) >= forMs && missing.length === 0;
     if (hasServed && !verification?.responses?.isUndecided) return progress.end();
     const lost = verification ? missing.filter(({ node }) => served.has(node)) : [];

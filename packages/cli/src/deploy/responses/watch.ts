@@ -1,5 +1,6 @@
 import type { NodeResponses, ResponseCount } from '@rollcall/haproxy-handler';
 import { readBalancerState } from '../../cluster/balancer-state.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
 import { displayName, type FoundContainer, liveBalancers } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
 import type { DeployContext } from '../context.ts';
@@ -23,7 +24,7 @@ export class ResponseWatch {
 
   /** @param old the nodes that are about to be replaced, of any service */
   static async start(old: readonly FoundContainer[], context: DeployContext): Promise<ResponseWatch> {
-    return new ResponseWatch(old, context, await readResponses(context));
+    return new ResponseWatch(old, context, await readResponses(await context.read()));
   }
 
   private constructor(
@@ -53,13 +54,14 @@ export class ResponseWatch {
 
   /**
    * @param nodes the new nodes that are in rotation
+   * @param cluster a current snapshot
    * @throws CliError `BAD_RESPONSES`
    */
-  async check(nodes: readonly FoundContainer[]): Promise<void> {
+  async check(nodes: readonly FoundContainer[], cluster: Cluster): Promise<void> {
     if (nodes.length === 0) return;
     // A later batch may reuse the name of a node that has left, and whose counts the balancer still has.
     const known = new Set([...this.#old, ...nodes].map(({ node }) => node));
-    for (const [key, counts] of await readResponses(this.#context)) {
+    for (const [key, counts] of await readResponses(cluster)) {
       if (known.has(counts.node)) this.#latest.set(key, counts);
     }
     for (const service of new Set(nodes.map((node) => node.service))) {
@@ -98,9 +100,8 @@ export class ResponseWatch {
 }
 
 /** By balancer and node. Balancers of earlier releases have no such counts, which leaves the probes. */
-async function readResponses({ engine, read }: DeployContext): Promise<Map<string, NodeResponses>> {
-  const balancers = liveBalancers((await read()).containers);
-  const entries = balancers.map(async (balancer) => {
+async function readResponses({ engine, containers }: Cluster): Promise<Map<string, NodeResponses>> {
+  const entries = liveBalancers(containers).map(async (balancer) => {
     const { responses = [] } = (await readBalancerState(engine, balancer)) ?? {};
     return responses.map((counts) => [`${balancer.id} ${counts.node}`, counts] as const);
   });
