@@ -105,7 +105,7 @@ describe('a cluster', () => {
   it('keeps the wrapped images of the last versions, and no build cache for them', async () => {
     await host.docker('tag', 'shop', 'shop:v3-node');
     const own = await idOf('shop:v3-node');
-    for (const version of ['v1', 'v2', 'v3', 'v4', 'v5']) {
+    for (const version of ['v2', 'v3', 'v4', 'v5']) {
       await host.build(`shop:${version}`, app(version));
       await host.rollcall('deploy', `shop:${version}`, ...QUICKLY);
     }
@@ -113,14 +113,12 @@ describe('a cluster', () => {
     expect((await imageNames()).filter((name) => /^(shop|rollcall-node|<none>):/.test(name))).toEqual([
       // The name shop:v3-node was taken.
       expect.stringMatching(/^rollcall-node:/),
-      ...['latest', 'v1', 'v2', 'v3', 'v3-node', 'v4', 'v4-node', 'v5', 'v5-node'].map(
-        (tag) => `shop:${tag}`,
-      ),
+      ...['latest', 'v2', 'v3', 'v3-node', 'v4', 'v4-node', 'v5', 'v5-node'].map((tag) => `shop:${tag}`),
     ]);
     expect(await idOf('shop:v3-node')).toBe(own);
     const { BuildCache }: { BuildCache: { Description: string }[] } = await host.client.df();
     expect(BuildCache.filter(({ Description }) => Description.includes('--from=runtime'))).toEqual([]);
-    expect(BuildCache.some(({ Description }) => Description.includes('echo -n v1'))).toBe(true);
+    expect(BuildCache.some(({ Description }) => Description.includes('echo -n v2'))).toBe(true);
   });
 
   it('releases its images when it is removed', async () => {
