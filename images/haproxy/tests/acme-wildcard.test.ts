@@ -1,14 +1,12 @@
 import type { HostStatus } from '@rollcall/haproxy-handler';
-import { AMPLE_TIME, type Balancer, Cluster, until } from '@rollcall/testkit';
+import { AMPLE_TIME, type Balancer, Cluster, until, withPackages } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { balancerStatus } from './backend/balancing.ts';
 import { AcmeServer } from './https/acme-server.ts';
 import { requestSecurely } from './https/secure-request.ts';
 
 const DOMAIN = 'wild.rollcall.test';
-const DOCKERFILE = `FROM rollcall/os
-RUN apt-get update && apt-get install --yes --no-install-recommends dnsmasq
-`;
+const DOCKERFILE = withPackages(['dnsmasq']);
 
 let cluster: Cluster;
 let ha: Balancer;

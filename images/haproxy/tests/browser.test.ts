@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { connect } from 'node:tls';
-import { AMPLE_TIME, type Balancer, Cluster, type TestContainer, until } from '@rollcall/testkit';
+import { AMPLE_TIME, type Balancer, CHROMIUM, Cluster, type TestContainer, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { largeClusterState } from './large-cluster.ts';
 
@@ -9,9 +9,6 @@ let ha: Balancer;
 let browser: TestContainer;
 
 const SITE = 'site.rollcall.test';
-const DOCKERFILE = `FROM rollcall/os
-RUN apt-get update && apt-get install --yes --no-install-recommends chromium fonts-dejavu-core
-`;
 /** Answers with a page that says by which protocol the browser got it. */
 const APP = `require('node:http').createServer((_, answer) => {
   answer.setHeader('content-type', 'text/html');
@@ -29,7 +26,7 @@ const HTML = '<img src=x onerror=document.title="broken">';
 beforeAll(async () => {
   cluster = await Cluster.open('browser', AMPLE_TIME);
   const { stage, network } = cluster;
-  const image = stage.image('chromium', DOCKERFILE);
+  const image = stage.image('chromium', CHROMIUM);
   ha = await cluster.balancer('ha', {
     ports: [80, 443, 1936],
     env: { ROLLCALL_HTTPS: 'on', ROLLCALL_QUIC: 'on' },

@@ -1,6 +1,13 @@
 import { X509Certificate } from 'node:crypto';
 import { deriveIdentity, LocalIssuer } from '@rollcall/certificates';
-import { AMPLE_TIME, type Balancer, Cluster, type TestContainer, until } from '@rollcall/testkit';
+import {
+  AMPLE_TIME,
+  type Balancer,
+  Cluster,
+  type TestContainer,
+  until,
+  withPackages,
+} from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { balancerStatus, workerOf } from './backend/balancing.ts';
 import { requestSecurely } from './https/secure-request.ts';
@@ -16,9 +23,7 @@ const BLOG = 'blog.example.test';
 const ECDSA = 'ec -pkeyopt ec_paramgen_curve:prime256v1';
 const RSA_ONLY = { maxVersion: 'TLSv1.2', ciphers: 'ECDHE-RSA-AES128-GCM-SHA256' } as const;
 /** certutil manages certificates with NSS, the library that Firefox uses. */
-const DOCKERFILE = `FROM rollcall/os
-RUN apt-get update && apt-get install --yes --no-install-recommends openssl libnss3-tools
-`;
+const DOCKERFILE = withPackages(['libnss3-tools']);
 
 async function run(container: TestContainer, script: string): Promise<string> {
   const { exitCode, stdout, stderr } = await container.exec(['sh', '-ec', script], { user: '0' });

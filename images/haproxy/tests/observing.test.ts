@@ -1,4 +1,12 @@
-import { AMPLE_TIME, type Balancer, Cluster, request, type TestContainer, until } from '@rollcall/testkit';
+import {
+  AMPLE_TIME,
+  type Balancer,
+  Cluster,
+  request,
+  type TestContainer,
+  until,
+  withPackages,
+} from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import dashboard from '../../../docs/guides/grafana.json' with { type: 'json' };
 
@@ -6,9 +14,7 @@ let cluster: Cluster;
 let ha: Balancer;
 let prometheus: TestContainer;
 
-const DOCKERFILE = `FROM rollcall/os
-RUN apt-get update && apt-get install --yes --no-install-recommends prometheus
-`;
+const DOCKERFILE = withPackages(['prometheus']);
 const SCRAPE = `global: { scrape_interval: 1s }
 scrape_configs:
   - { job_name: haproxy, static_configs: [{ targets: ['ha:1936'] }] }

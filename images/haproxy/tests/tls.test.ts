@@ -11,7 +11,6 @@ let ha: Balancer;
 /** An app that terminates TLS itself. */
 const DOCKERFILE = `FROM rollcall/webapp
 USER 0:0
-RUN apt-get update && apt-get install --yes --no-install-recommends openssl
 RUN openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 3650 -subj /CN=the-app-itself \\
   -keyout /app/key.pem -out /app/cert.pem && chmod 644 /app/key.pem
 USER 7373:7373

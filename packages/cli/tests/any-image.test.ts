@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { execIn } from '@rollcall/docker';
-import { AMPLE_TIME, buildExample, request, Stage } from '@rollcall/testkit';
+import { AMPLE_TIME, buildExample, request, Stage, withPackages } from '@rollcall/testkit';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { appImage, ClusterUnderTest, lostDuring } from './cluster-under-test.ts';
 
@@ -28,8 +28,7 @@ async function node22(): Promise<Buffer> {
   return await readFile(join(folder, 'node_modules', name, 'bin/node'));
 }
 
-const GOLANG = `FROM rollcall/debian:trixie
-RUN apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends golang-go`;
+const GOLANG = withPackages(['golang-go'], 'rollcall/debian:trixie');
 
 /** What the kernel reports about the process whose command line starts with `command`. */
 async function appProcess(node: string, command: string) {

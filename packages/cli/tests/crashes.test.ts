@@ -5,14 +5,14 @@ import {
   Stage,
   type TestContainer,
   until,
+  withPackages,
 } from '@rollcall/testkit';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { ClusterUnderTest } from './cluster-under-test.ts';
 import { succeed } from './terminal.ts';
 
 /** nginx daemonizes, and is the reverse proxy for the app's main process. */
-const NGINX = `FROM rollcall/debian:trixie
-RUN apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends busybox-static nginx sudo
+const NGINX = `${withPackages(['busybox-static', 'nginx', 'sudo'], 'rollcall/debian:trixie')}
 RUN echo hello > /srv/index.html && echo 'nobody ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/nobody
 RUN echo 'pid /tmp/nginx.pid; error_log /tmp/nginx.log; events {} http { access_log off; \\
   client_body_temp_path /tmp/1; proxy_temp_path /tmp/2; fastcgi_temp_path /tmp/3; uwsgi_temp_path /tmp/4; \\

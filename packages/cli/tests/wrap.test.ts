@@ -5,13 +5,13 @@ import {
   Stage,
   type TestContainer,
   until,
+  withPackages,
 } from '@rollcall/testkit';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { run, succeed } from './terminal.ts';
 
 const SERVER = '["busybox", "httpd", "-f", "-p", "8080", "-h", "/srv"]';
-const PARENT = `FROM rollcall/debian:trixie
-RUN apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends busybox tini
+const PARENT = `${withPackages(['busybox', 'tini'], 'rollcall/debian:trixie')}
 RUN echo hello > /srv/index.html
 CMD ${SERVER}
 `;

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { mkdir, readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { Stage, threeFreePorts } from '@rollcall/testkit';
+import { Stage, threeFreePorts, withPackages } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { commandsBelow, commandsOf } from './guide.ts';
 import { randomLetters, removeNamed, withName } from './named.ts';
@@ -13,9 +13,7 @@ import { Terminal } from './terminal.ts';
 const EXCLUDED = ['.git', '.nx', '.rollcall'];
 
 /** Debian's nginx with its welcome page. */
-const NGINX = `
-FROM rollcall/os
-RUN apt-get update && apt-get install --yes nginx-light && rm -rf /var/lib/apt/lists/*
+const NGINX = `${withPackages(['nginx-light'])}
 CMD ["nginx", "-g", "daemon off;"]
 `;
 

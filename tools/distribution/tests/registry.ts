@@ -1,4 +1,4 @@
-import { request, type Stage, until } from '@rollcall/testkit';
+import { request, type Stage, until, withPackages } from '@rollcall/testkit';
 
 const PORT = 5000;
 const CONFIGURATION = `version: 0.1
@@ -17,9 +17,8 @@ const AUTH = 'auth: { htpasswd: { realm: test, path: /htpasswd } }\n';
  * @returns where it is for engines and programs of this machine, `127.0.0.1:PORT`: there it needs no certificate
  */
 export async function startRegistry(stage: Stage, { requiresLogin = false } = {}): Promise<string> {
-  const install = 'apt-get update && apt-get install --yes --no-install-recommends docker-registry';
   const container = await stage.run({
-    image: await stage.image('registry', `FROM rollcall/os\nRUN ${install}\n`),
+    image: await stage.image('registry', withPackages(['docker-registry'])),
     cmd: ['docker-registry', 'serve', '/registry.yml'],
     files: { '/registry.yml': CONFIGURATION + (requiresLogin ? AUTH : ''), '/htpasswd': HTPASSWD },
     ports: [PORT],

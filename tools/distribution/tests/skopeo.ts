@@ -1,6 +1,6 @@
 import { chmod, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Stage } from '@rollcall/testkit';
+import { type Stage, withPackages } from '@rollcall/testkit';
 
 /**
  * Brings the command `skopeo` of Debian 13, in a container: older releases lack options.
@@ -16,8 +16,7 @@ export async function bringSkopeo(
   folder: string,
   registry: string,
 ): Promise<string> {
-  const install = 'apt-get update && apt-get install --yes --no-install-recommends skopeo';
-  const image = await stage.image('skopeo', `FROM rollcall/os\nRUN ${install}\n`);
+  const image = await stage.image('skopeo', withPackages(['skopeo']));
   const configuration = join(folder, 'registries.conf');
   await writeFile(configuration, `[[registry]]\nlocation = "${registry}"\ninsecure = true\n`);
   const options = [

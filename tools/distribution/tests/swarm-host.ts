@@ -1,14 +1,13 @@
 import { buffer } from 'node:stream/consumers';
 import type { Docker } from '@rollcall/engine';
-import { type Stage, type TestContainer, until } from '@rollcall/testkit';
+import { type Stage, type TestContainer, until, withPackages } from '@rollcall/testkit';
 
 /** The default port of the balancer in the compose and stack files. */
 const WEB_PORT = 8080;
 const HTTPS_PORT = 443;
 
 /** For a container with an engine of its own. */
-export const DOCKERFILE = `FROM rollcall/os
-RUN apt-get update && apt-get install --yes docker-cli docker.io iptables
+export const DOCKERFILE = `${withPackages(['docker-cli', 'docker.io', 'iptables'])}
 VOLUME /var/lib/docker
 `;
 

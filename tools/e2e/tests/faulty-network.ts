@@ -1,4 +1,4 @@
-import type { ClusterNode, Stage, TestContainer } from '@rollcall/testkit';
+import { type ClusterNode, type Stage, type TestContainer, withPackages } from '@rollcall/testkit';
 
 /** Rules for a node's incoming and outgoing packets: statements of nft(8). */
 interface Fault {
@@ -45,9 +45,8 @@ export class FaultyNetwork {
   static async open(stage: Stage): Promise<FaultyNetwork> {
     const image = await stage.image(
       'nft',
-      `FROM rollcall/os
-      RUN apt-get -o Acquire::Retries=5 update && DEBIAN_FRONTEND=noninteractive apt-get -o Acquire::Retries=5 install --yes nftables
-      CMD ["sleep", "infinity"]`,
+      `${withPackages(['nftables'])}
+CMD ["sleep", "infinity"]`,
     );
     return new FaultyNetwork(stage, image);
   }

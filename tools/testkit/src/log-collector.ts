@@ -1,4 +1,5 @@
 import type { TestContainer } from './container.ts';
+import { withPackages } from './packages.ts';
 import type { Stage } from './stage.ts';
 
 const RECEIVED = '/var/log/received';
@@ -21,10 +22,7 @@ export interface Received {
 
 /** @returns the name of an image with Debian's rsyslog */
 export async function collectorImage(stage: Stage): Promise<string> {
-  return await stage.image(
-    'collector',
-    'FROM rollcall/os\nRUN apt-get update && apt-get install --yes rsyslog\n',
-  );
+  return await stage.image('collector', withPackages(['rsyslog']));
 }
 
 /**

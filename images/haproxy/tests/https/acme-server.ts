@@ -1,4 +1,4 @@
-import { type Cluster, type TestContainer, until } from '@rollcall/testkit';
+import { type Cluster, type TestContainer, until, withPackages } from '@rollcall/testkit';
 
 const NAME = 'acme.rollcall.test';
 const FOLDER = '/etc/pebble';
@@ -29,8 +29,7 @@ interface AcmeServerOptions {
   readonly skipsValidation?: boolean;
 }
 
-const DOCKERFILE = `FROM rollcall/os
-RUN apt-get update && apt-get install --yes --no-install-recommends pebble openssl
+const DOCKERFILE = `${withPackages(['pebble'])}
 RUN mkdir -p ${FOLDER} && openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 3650 \\
   -subj /CN=${NAME} -addext subjectAltName=DNS:${NAME},IP:127.0.0.1 -keyout ${FOLDER}/own.key -out ${FOLDER}/own.pem
 `;

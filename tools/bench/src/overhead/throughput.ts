@@ -1,5 +1,5 @@
 import { median, rounded, spread } from '@rollcall/churn';
-import { Cluster, until } from '@rollcall/testkit';
+import { Cluster, until, withPackages } from '@rollcall/testkit';
 import type { Findings } from '../result.ts';
 
 /** HAProxy with what it takes to share requests between two servers, and nothing else. */
@@ -82,7 +82,7 @@ async function startWrk({
   stage,
   network,
 }: Cluster): Promise<(host: string, seconds: number) => Promise<Round>> {
-  const dockerfile = 'FROM rollcall/os\nRUN apt-get update && apt-get install --yes wrk\n';
+  const dockerfile = withPackages(['wrk']);
   const container = await stage.run({
     image: await stage.image('wrk', dockerfile),
     cmd: ['sleep', 'infinity'],

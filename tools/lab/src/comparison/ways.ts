@@ -1,5 +1,5 @@
 import { runPlainApp } from '@rollcall/churn';
-import type { Balancer, Cluster, TestContainer } from '@rollcall/testkit';
+import { type Balancer, type Cluster, type TestContainer, withPackages } from '@rollcall/testkit';
 import { naiveBalancer, naiveConfig, naiveNode, serversIn } from './naive.ts';
 
 /** A way to have a balancer follow its nodes. All run the same demo app, from the same image. */
@@ -37,7 +37,7 @@ export const haproxyDns: Way = {
 export const nginxDns: Way = {
   name: 'nginx with DNS',
   balancer: async (cluster) => {
-    const dockerfile = 'FROM rollcall/os\nRUN apt-get update && apt-get install --yes nginx-light\n';
+    const dockerfile = withPackages(['nginx-light']);
     return await cluster.balancer('ha', {
       image: await cluster.stage.image('nginx', dockerfile),
       cmd: ['nginx', '-c', '/etc/dns.conf', '-g', 'daemon off;'],
