@@ -1,4 +1,5 @@
-import { findCommand, installMissing } from '@rollcall/engine';
+import { findCommand } from '@rollcall/engine';
+import { CHROMIUM, type Stage, until } from '@rollcall/testkit';
 import { type Browser, chromium } from 'playwright-core';
 
 /** Names of the browser's command, the first that is there is taken. */
@@ -17,28 +18,30 @@ const FLAGS = [
 export const LIMIT_MS = 180_000;
 
 /**
- * Starts a real browser with a profile of its own, which goes with it: the one that CHROME_BIN names, else one that is
- * installed, else Debian's Chromium, which is installed now (as root).
- * @throws EngineError UNSUPPORTED_MACHINE, INSTALL_FAILED where there is none and none can be installed
+ * Starts a real browser with a temporary profile: the one that CHROME_BIN names, else one that is installed, else
+ * Debian's Chromium in a container of the stage.
  */
-export async function openBrowser(progress: (line: string) => void): Promise<Browser> {
-  const executablePath = await findBrowser(progress);
-  return await chromium.launch({ executablePath, args: FLAGS, timeout: LIMIT_MS });
-}
-
-async function findBrowser(progress: (line: string) => void): Promise<string> {
-  const given = process.env['CHROME_BIN'];
-  if (given) return given;
-  const found = await firstFound();
-  if (found !== undefined) return found;
-  const otherwise = 'install Chromium or Google Chrome yourself, and set CHROME_BIN to its path';
-  await installMissing(
-    { what: 'a browser for screenshots', otherwise },
-    { chromium: 'chromium' },
-    [],
-    progress,
+export async function openBrowser(stage: Stage, progress: (line: string) => void): Promise<Browser> {
+  const executablePath = process.env['CHROME_BIN'] || (await firstFound());
+  if (executablePath) return await chromium.launch({ executablePath, args: FLAGS, timeout: LIMIT_MS });
+  progress('Starting Chromium in a container');
+  const container = await stage.run({
+    image: await stage.image('chromium', CHROMIUM),
+    // The pages are published on 127.0.0.1.
+    network: 'host',
+    cmd: [
+      'chromium',
+      ...FLAGS,
+      '--disable-dev-shm-usage',
+      '--user-data-dir=/tmp/profile',
+      '--remote-debugging-port=0',
+    ],
+  });
+  const endpoint = await until(
+    'Chromium to listen',
+    async () => /^DevTools listening on (\S+)$/m.exec(await container.logs())?.[1],
   );
-  return (await firstFound()) ?? 'chromium';
+  return await chromium.connectOverCDP(endpoint, { timeout: LIMIT_MS });
 }
 
 async function firstFound(): Promise<string | undefined> {

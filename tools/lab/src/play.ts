@@ -1,4 +1,6 @@
 import { connectEngine } from '@rollcall/engine';
+import { Stage } from '@rollcall/testkit';
+import type { Browser } from 'playwright-core';
 import { openBrowser } from './browser.ts';
 import { LabCluster } from './cluster/lab-cluster.ts';
 import { DELIVERABLES } from './deliverables.ts';
@@ -14,15 +16,18 @@ import { TASKS } from './tasks/tasks.ts';
  */
 export async function play(folder: string, log: (line: string) => void): Promise<Notebook> {
   const notebook = await Notebook.open(folder, await tracesOfEngine());
-  const browser = await openBrowser(log);
+  const stage = await Stage.open('lab-browser');
+  let browser: Browser | undefined;
   try {
+    browser = await openBrowser(stage, log);
     for (const [number, task] of TASKS.entries()) {
       log(`Task ${number}`);
       const lab = await LabCluster.open(`task-${number}`, { notebook, browser, log });
       await task(lab).finally(() => lab.close());
     }
   } finally {
-    await browser.close();
+    await browser?.close();
+    await stage.close();
   }
   await expectDeliverables(folder);
   return notebook;

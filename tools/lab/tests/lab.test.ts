@@ -3,7 +3,6 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { Stage } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { openBrowser } from '../src/browser.ts';
 import { DELIVERABLES } from '../src/deliverables.ts';
 import { measureOneSeed, measureSingleEvents } from '../src/measures/naive.ts';
 import { filesIn } from '../src/notebook.ts';
@@ -16,8 +15,7 @@ const LIMIT_MS = 1_800_000;
 let stage: Stage;
 beforeAll(async () => {
   stage = await Stage.open('lab');
-  await (await openBrowser(() => {})).close();
-}, LIMIT_MS);
+});
 afterAll(() => stage?.close());
 
 it(
