@@ -1,9 +1,11 @@
 /**
- * The content of a secret is stored only in the containers that use it, like the gossip key. Labels hold a random
+ * The content of a secret is stored only in the containers that use it, and in the release history. Labels hold a random
  * version ID that reveals nothing about the content.
  */
+
 import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
+import { posix } from 'node:path';
 import type { Engine } from '../engine/engine.ts';
 import type { Environment, FoundContainer, Spec } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
@@ -13,7 +15,8 @@ import type { SecretFile } from '../model/run-options.ts';
 /** Maps version IDs to contents. */
 export type SecretTexts = ReadonlyMap<string, Buffer>;
 
-export const secretPath = (name: string) => `${SECRETS_DIRECTORY}/${name}`;
+/** @param name a file name, or an absolute path */
+export const secretPath = (name: string) => posix.resolve(SECRETS_DIRECTORY, name);
 
 /** The secrets on the command line. */
 export interface GivenSecrets {
@@ -23,7 +26,7 @@ export interface GivenSecrets {
 }
 
 /**
- * Reads secret files. Content that a container already has keeps its version ID.
+ * Reads secret files, and gives them version IDs.
  *
  * @throws CliError `USAGE` when a file cannot be read
  */
@@ -32,14 +35,27 @@ export async function givenSecrets(
   containers: readonly FoundContainer[],
   engine: Engine,
 ): Promise<GivenSecrets> {
-  const versions: Record<string, string> = {};
-  const texts = new Map<string, Buffer>();
+  const contents = new Map<string, Buffer>();
   for (const { name, file } of files) {
     const text = await readFile(file).catch((error: NodeJS.ErrnoException) => {
       throw new CliError('USAGE', `--secret ${name}: ${file} cannot be read (${error.code})`, {
         cause: error,
       });
     });
+    contents.set(name, text);
+  }
+  return await versionSecrets(contents, containers, engine);
+}
+
+/** Gives each content a version ID: the one that it has in one of the containers, or a new one. */
+export async function versionSecrets(
+  contents: ReadonlyMap<string, Buffer>,
+  containers: readonly FoundContainer[],
+  engine: Engine,
+): Promise<GivenSecrets> {
+  const versions: Record<string, string> = {};
+  const texts = new Map<string, Buffer>();
+  for (const [name, text] of contents) {
     const version = (await versionOf(name, text, containers, engine)) ?? randomBytes(8).toString('hex');
     versions[name] = version;
     texts.set(version, text);

@@ -15,6 +15,7 @@ import { balancerName } from '../model/names.ts';
 import type { RunSettings } from '../model/run-settings.ts';
 import { commandVariables, dropsCmd } from './app-command.ts';
 import type { ContainerDefaults } from './container-defaults.ts';
+import { extraHostOptions, extraOptions, plainAliases, plainOptions } from './extra-options.ts';
 import { logConfig } from './log-config.ts';
 import { mounts } from './mounts.ts';
 
@@ -40,15 +41,16 @@ export function createOptions(cluster: string, container: DesiredContainer, defa
     ...certificateMounts(cluster, published),
   ];
   const { Volumes, Binds, Tmpfs } = mounts(volumes, spec, defaults.writableDirectories);
+  const plain = container.role === 'plain' ? plainOptions(spec) : undefined;
   const hasApp = container.role === 'backend' && !spec.app;
   const variables = {
     ...env,
-    ...serviceVariables(spec),
+    ...(!plain && serviceVariables(spec)),
     ...httpsVariables(published),
     ...(hasApp && commandVariables(spec, defaults.image)),
   };
   // The names that nodes join through when ROLLCALL_JOIN is not set.
-  const Aliases = [...settings.join.fallback, node];
+  const Aliases = plain ? plainAliases(spec) : [...settings.join.fallback, node];
   return {
     name: containerName(cluster, node),
     Env: Object.entries(variables).map(([name, value]) => `${name}=${value}`),
@@ -67,6 +69,8 @@ export function createOptions(cluster: string, container: DesiredContainer, defa
       Tmpfs,
       LogConfig: logConfig(defaults.log, spec.logOptions),
       ...hostSettings(spec),
+      ...extraHostOptions(spec.extras),
+      ...plain?.hostOptions,
       // HAProxy listens on port 80 without being root. Docker allows that by default, but Podman does not.
       ...(container.role === 'balancer' && { Sysctls: { 'net.ipv4.ip_unprivileged_port_start': '0' } }),
     },
@@ -75,6 +79,8 @@ export function createOptions(cluster: string, container: DesiredContainer, defa
       Hostname: node,
       NetworkingConfig: { EndpointsConfig: { [cluster]: { Aliases } } },
     }),
+    ...extraOptions(spec.extras),
+    ...plain?.options,
   };
 }
 

@@ -18,6 +18,7 @@ import type { Mount } from '../model/mounts.ts';
 import { type ContainerDefaults, readContainerDefaults } from './container-defaults.ts';
 import { containerOptions } from './container-options.ts';
 import { DockerImageStore } from './docker-image-store.ts';
+import { DockerVolumeStore } from './docker-volume-store.ts';
 import type {
   ContainerCreation,
   ContainerHealth,
@@ -40,6 +41,7 @@ import { stdoutLines } from './stdout-lines.ts';
 /** A Docker engine, or one with a compatible API. */
 export class DockerEngine extends DockerImageStore implements Engine {
   readonly variables: DockerVariables;
+  readonly volumes = new DockerVolumeStore(this.docker, this.host, () => this.anyImage());
   /** By image ID. */
   readonly #defaults = new Map<string, Promise<ContainerDefaults>>();
 
@@ -124,8 +126,9 @@ export class DockerEngine extends DockerImageStore implements Engine {
     await this.ask('remove a network', this.docker.getNetwork(id).remove());
   }
 
-  async connect(network: string, containerId: string): Promise<void> {
-    const connected = this.docker.getNetwork(network).connect({ Container: containerId });
+  async connect(network: string, containerId: string, aliases: readonly string[] = []): Promise<void> {
+    const options = { Container: containerId, EndpointConfig: { Aliases: [...aliases] } };
+    const connected = this.docker.getNetwork(network).connect(options);
     await this.ask(`connect a container to the network ${network}`, connected);
   }
 

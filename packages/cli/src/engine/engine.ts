@@ -3,6 +3,7 @@ import type { ContainerState, DesiredContainer, Environment } from '../model/con
 import type { EngineContainer } from '../model/engine-container.ts';
 import type { Mount } from '../model/mounts.ts';
 import type { ImageStore } from './image-store.ts';
+import type { VolumeStore } from './volume-store.ts';
 
 /** The properties of an engine that decide whether containers see the addresses of their clients. */
 export interface EnginePlatform {
@@ -97,6 +98,7 @@ export interface Engine extends ImageStore {
   /** Whether its published ports are ports of this machine. */
   readonly isLocal: boolean;
 
+  readonly volumes: VolumeStore;
   containers(): Promise<EngineContainer[]>;
   network(name: string): Promise<EngineNetwork | undefined>;
   /** Returns a container's network mode: a network name, `host`, `none` or `container:ID`. */
@@ -111,7 +113,7 @@ export interface Engine extends ImageStore {
   /** @param ipv6Subnet makes the network dual-stack */
   createNetwork(name: string, labels: Readonly<Record<string, string>>, ipv6Subnet?: string): Promise<void>;
   removeNetwork(id: string): Promise<void>;
-  connect(network: string, containerId: string): Promise<void>;
+  connect(network: string, containerId: string, aliases?: readonly string[]): Promise<void>;
   /** Does nothing when either is gone, or they are not connected. */
   disconnect(network: string, containerId: string): Promise<void>;
   /** Returns a container's initial configuration; undefined if it no longer exists. */

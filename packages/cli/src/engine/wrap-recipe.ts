@@ -1,23 +1,13 @@
-import {
-  commandOf,
-  ENTRYPOINT_LABEL,
-  entrypointOf,
-  type Healthcheck,
-  type ImageConfig,
-  type LocalImage,
-} from '../model/image-config.ts';
+import { commandOf, ENTRYPOINT_LABEL, entrypointOf, type LocalImage } from '../model/image-config.ts';
+import { HEALTH_FILE, healthText } from './health-file.ts';
 
 /** The node reads the app's configuration here: see @rollcall/app-handler and its s6 service `app`. */
 const COMMAND = 'opt/rollcall/app/command';
 const ENTRYPOINT = 'opt/rollcall/app/entrypoint';
-const HEALTH = 'opt/rollcall/app/health.json';
 const STOP_SIGNAL = 'opt/rollcall/scandir/app/down-signal';
 
 /** The temporary tag of the original image during a wrap. BuildKit does not accept an image ID in FROM. */
 export const ORIGINAL_TAG = 'rollcall-finished';
-
-/** Docker's defaults for the options that a HEALTHCHECK omits. */
-const DEFAULT_HEALTH = { intervalMs: 30_000, timeoutMs: 30_000, retries: 3 };
 
 /** The port that an app listens on, or `none` for a worker. */
 export type AppPort = number | 'none';
@@ -39,12 +29,12 @@ export interface Recipe {
  * @param port the app's port; undefined if each container sets it
  */
 export function createRecipe({ id, config }: LocalImage, runtime: string, port: AppPort | undefined): Recipe {
-  const health = healthOf(config);
+  const health = healthText(config.Healthcheck, config.Shell);
   const files = new Map([
     [`app/${COMMAND}`, nulTerminated(commandOf(config))],
     [`app/${ENTRYPOINT}`, nulTerminated(entrypointOf(config))],
     ...(config.StopSignal ? [[`app/${STOP_SIGNAL}`, `${signalForS6(config.StopSignal)}\n`] as const] : []),
-    ...(health ? [[`app/${HEALTH}`, `${JSON.stringify(health)}\n`] as const] : []),
+    ...(health ? [[`app/${HEALTH_FILE}`, health] as const] : []),
   ]);
   const dockerfile = [
     `FROM ${runtime} AS runtime`,
@@ -68,24 +58,6 @@ export function createRecipe({ id, config }: LocalImage, runtime: string, port: 
 
 function nulTerminated(words: readonly string[]): string {
   return words.map((word) => `${word}\0`).join('');
-}
-
-function healthOf({ Healthcheck, Shell }: ImageConfig): object | undefined {
-  const command = checkOf(Healthcheck, Shell ?? ['/bin/sh', '-c']);
-  if (!command) return undefined;
-  const { Interval, Timeout, Retries } = Healthcheck ?? {};
-  return {
-    command,
-    intervalMs: Interval ? Interval / 1e6 : DEFAULT_HEALTH.intervalMs,
-    timeoutMs: Timeout ? Timeout / 1e6 : DEFAULT_HEALTH.timeoutMs,
-    retries: Retries || DEFAULT_HEALTH.retries,
-  };
-}
-
-function checkOf(health: Healthcheck | null | undefined, shell: readonly string[]): string[] | undefined {
-  const [kind, ...words] = health?.Test ?? [];
-  if (kind === 'CMD') return words;
-  return kind === 'CMD-SHELL' ? [...shell, ...words] : undefined;
 }
 
 /** The first real-time signal that a program can use: glibc and musl keep some below it. */

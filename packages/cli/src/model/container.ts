@@ -1,6 +1,9 @@
 /** The desired and the actual state of a cluster's containers, and their differences. */
+
 import { isDeepStrictEqual } from 'node:util';
+import { type ExtraSettings, extraDifferences } from './extra-settings.ts';
 import type { Mount } from './mounts.ts';
+import { shortImage } from './release-name.ts';
 import { type RunSettings, runSettingsDifferences } from './run-settings.ts';
 
 /** A plain container, such as a database, runs its image as it is. It is not a node. */
@@ -30,7 +33,7 @@ export interface Spec extends RunSettings {
   readonly image: string;
   /** All environment variables except those for the service and its routes. */
   readonly env: Environment;
-  /** Backends only. */
+  /** Undefined for balancers. */
   readonly service?: string;
   /** Backends only. Undefined means that the image defines the routes. */
   readonly routes?: readonly string[];
@@ -40,6 +43,13 @@ export interface Spec extends RunSettings {
   readonly app?: App;
   /** The number of the release that introduced this spec. It is not a difference. */
   readonly release?: number;
+  /** An app file defines the service, so it is removed when the file no longer has it. */
+  readonly isFromFile?: true;
+  /** The command that runs once before nodes with this spec are deployed. */
+  readonly beforeDeploy?: readonly string[];
+  /** Plain containers only: it runs to completion. */
+  readonly isJob?: true;
+  readonly extras?: ExtraSettings;
 }
 
 /** The user's container that a sidecar adds to the cluster. */
@@ -131,13 +141,13 @@ export const containerName = (cluster: string, node: string) => `${cluster}-${no
 
 /** Describes how a container differs from the desired one. The result is empty if it is up to date. */
 export function differences(
-  { spec, imageId }: FoundContainer,
+  { spec, imageId }: Pick<FoundContainer, 'spec' | 'imageId'>,
   desired: Pick<DesiredContainer, 'spec' | 'imageId'>,
 ): string[] {
   if (!spec) return ['unreadable label'];
   const { image, env, routes, service, published } = desired.spec;
   const changes: string[] = [];
-  if (spec.image !== image) changes.push(`image ${spec.image} -> ${image}`);
+  if (spec.image !== image) changes.push(`image ${shortImage(spec.image)} -> ${shortImage(image)}`);
   else if (imageId !== desired.imageId) changes.push(`${spec.image} was rebuilt`);
   const variables = changedVariables(spec.env, env);
   if (variables.length > 0) changes.push(`environment: ${variables.join(', ')}`);
@@ -145,6 +155,10 @@ export function differences(
   if (before !== after) changes.push(`routes ${before} -> ${after}`);
   if (spec.service !== service) changes.push(`service ${spec.service} -> ${service}`);
   if (!samePublished(spec.published, published)) changes.push('ports');
+  if (spec.isFromFile !== desired.spec.isFromFile) changes.push('managed by the app file');
+  if (!isDeepStrictEqual(spec.beforeDeploy, desired.spec.beforeDeploy)) changes.push('before-deploy');
+  if (spec.isJob !== desired.spec.isJob) changes.push('runs to completion');
+  changes.push(...extraDifferences(spec.extras, desired.spec.extras));
   return [...changes, ...runSettingsDifferences(spec, desired.spec)];
 }
 

@@ -1,6 +1,7 @@
 import * as v from 'valibot';
 import type { DesiredContainer, FoundContainer } from './container.ts';
 import type { EngineContainer } from './engine-container.ts';
+import { extraSettings } from './extra-settings.ts';
 import { byNumber } from './names.ts';
 import { runSettingsEntries } from './run-settings.ts';
 
@@ -17,29 +18,32 @@ const SLOT_LABEL = 'rollcall.place';
 const PLACEHOLDER_LABEL = 'rollcall.memory';
 
 const port = v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(65_535));
-const specLabel = v.pipe(
-  v.string(),
-  v.parseJson(),
-  v.object({
-    image: v.string(),
-    env: v.record(v.string(), v.string()),
-    service: v.exactOptional(v.string()),
-    routes: v.exactOptional(v.array(v.string())),
-    published: v.exactOptional(
-      v.object({
-        bind: v.string(),
-        http: port,
-        https: v.exactOptional(port),
-        stats: port,
-        statsBind: v.exactOptional(v.string()),
-        tcp: v.exactOptional(v.record(v.string(), port)),
-      }),
-    ),
-    app: v.exactOptional(v.object({ name: v.string(), connected: v.boolean() })),
-    release: v.exactOptional(v.number()),
-    ...runSettingsEntries,
-  }),
-);
+/** A spec as it is stored in labels and releases. */
+export const specSchema = v.object({
+  image: v.string(),
+  env: v.record(v.string(), v.string()),
+  service: v.exactOptional(v.string()),
+  routes: v.exactOptional(v.array(v.string())),
+  published: v.exactOptional(
+    v.object({
+      bind: v.string(),
+      http: port,
+      https: v.exactOptional(port),
+      stats: port,
+      statsBind: v.exactOptional(v.string()),
+      tcp: v.exactOptional(v.record(v.string(), port)),
+    }),
+  ),
+  app: v.exactOptional(v.object({ name: v.string(), connected: v.boolean() })),
+  release: v.exactOptional(v.number()),
+  isFromFile: v.exactOptional(v.literal(true)),
+  beforeDeploy: v.exactOptional(v.array(v.string())),
+  isJob: v.exactOptional(v.literal(true)),
+  extras: v.exactOptional(extraSettings),
+  ...runSettingsEntries,
+});
+
+const specLabel = v.pipe(v.string(), v.parseJson(), specSchema);
 const labels = v.object({
   [CLUSTER_LABEL]: v.string(),
   [NODE_LABEL]: v.string(),

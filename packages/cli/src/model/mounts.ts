@@ -41,6 +41,12 @@ export function distinctVolumes(containers: readonly { readonly mounts: readonly
   return [...new Map(volumes.map((volume) => [volume.source, volume])).values()];
 }
 
+/** Returns the volume name or the host path of a volume in `docker run` syntax; undefined for an anonymous one. */
+export function volumeSource(volume: string): string | undefined {
+  const end = volume.lastIndexOf(`:${volumeTarget(volume)}`);
+  return end < 0 ? undefined : volume.slice(0, end);
+}
+
 /** Returns the container path of a volume in `docker run` syntax. */
 export function volumeTarget(volume: string): string {
   return /:(\/[^:]*)(?::[A-Za-z,]+)?$/.exec(volume)?.[1] ?? volume;

@@ -1,4 +1,4 @@
-import { isIPv6 } from 'node:net';
+import { isIP, isIPv6 } from 'node:net';
 import type { DesiredContainer, FoundContainer, Published, Spec } from './container.ts';
 import { newestNode } from './nodes.ts';
 
@@ -46,4 +46,16 @@ export function acceptsRemoteIpv6({ bind }: Published): boolean {
 export function withIpv6Network(spec: Spec, cluster: string): Spec {
   const isNeeded = spec.published !== undefined && acceptsRemoteIpv6(spec.published);
   return isNeeded ? { ...spec, networks: [ipv6NetworkName(cluster)] } : spec;
+}
+
+/**
+ * Returns the canonical form of an IP address. Docker publishes on every interface if it cannot parse an address, and
+ * its parser rejects the IPv6 zones that Node accepts (`fe80::1%eth0`).
+ */
+export function parseAddress(text: string): string | undefined {
+  const bare = text.trim().replace(/^\[(.*)\]$/, '$1');
+  if (bare === 'localhost') return '127.0.0.1';
+  if (bare.includes('%')) return undefined;
+  if (isIP(bare) === 4) return bare;
+  return isIP(bare) === 6 ? new URL(`http://[${bare}]`).hostname.slice(1, -1) : undefined;
 }

@@ -19,6 +19,11 @@ export function isReleaseName(name: string, cluster?: string): boolean {
   return found !== undefined && (cluster === undefined || found === repository(cluster));
 }
 
+/** Shortens a release name to its digest, for messages. Other names are unchanged. */
+export function shortImage(name: string): string {
+  return isReleaseName(name) ? name.slice(name.lastIndexOf(':') + 1) : name;
+}
+
 /** A repository name allows neither capitals nor all the punctuation of a cluster name. */
 function repository(cluster: string): string {
   if (/^[a-z0-9][a-z0-9-]*$/.test(cluster) && !cluster.endsWith('-')) return `rollcall-release/${cluster}`;

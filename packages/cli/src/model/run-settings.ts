@@ -18,7 +18,7 @@ export interface RunSettings {
   /** The networks in addition to the cluster's. */
   readonly networks?: readonly string[];
   readonly labels?: Readonly<Record<string, string>>;
-  /** Maps file names in /run/secrets to random version IDs. The contents are stored only in the containers. */
+  /** Maps file names in /run/secrets, or absolute paths, to random version IDs. The contents are never in a label. */
   readonly secrets?: Readonly<Record<string, string>>;
   /** Replaces the image's CMD. */
   readonly command?: readonly string[];
@@ -81,6 +81,12 @@ const RUN_SETTINGS: Readonly<Record<keyof RunSettings, string>> = {
   ulimits: 'ulimits',
   logOptions: 'log options',
 };
+
+/** Returns the properties that are not run settings. */
+export function withoutRunSettings<T extends RunSettings>(value: T): Omit<T, keyof RunSettings> {
+  const others = Object.entries(value).filter(([name]) => !Object.hasOwn(RUN_SETTINGS, name));
+  return Object.fromEntries(others) as Omit<T, keyof RunSettings>;
+}
 
 /** The names of the settings that differ, for a progress line. */
 export function runSettingsDifferences(before: RunSettings, after: RunSettings): string[] {

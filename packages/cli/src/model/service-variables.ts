@@ -1,7 +1,11 @@
 import { backendVariables } from '@rollcall/backend';
 
 /** The variables for a node's service and routes, which are the same for all types of backends. */
-export const { service: serviceVariable, routes: routesVariable } = backendVariables({
+export const {
+  service: serviceVariable,
+  routes: routesVariable,
+  check: checkVariable,
+} = backendVariables({
   port: 1,
   check: 'tcp',
 });

@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { volumeTarget } from '../../model/mounts.ts';
-import { parseAddress } from './address.ts';
+import { parseAddress } from '../../model/networks.ts';
 import { parseCapability } from './container-options.ts';
 import { integer, pairs } from './options.ts';
 import { parseBytes } from './parse-bytes.ts';

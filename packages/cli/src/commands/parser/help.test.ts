@@ -32,7 +32,7 @@ it('the main help lists every command, starting with the everyday ones', async (
 it('options are grouped, and show their placeholder and default', async () => {
   const text = await help('up', '--help');
   expect(text).toMatch(/^Service options:\n +--service NAME /m);
-  expect(text).toMatch(/^ {2}-c, --cluster NAME +Name of the cluster \[default: rollcall\]$/m);
+  expect(text).toMatch(/^ {2}-m, --memory SIZE +Memory limit of each node$/m);
   expect(text).toContain('--[no-]https ');
 });
 

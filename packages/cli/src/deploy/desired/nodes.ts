@@ -3,6 +3,7 @@ import { type Environment, type FoundContainer, isPlaceholder, type Spec } from 
 import { CliError } from '../../model/errors.ts';
 import { currentPrefix, groupBySlot, newestNode, serviceNames, serviceNodes } from '../../model/nodes.ts';
 import type { RunOptions } from '../../model/run-options.ts';
+import { withoutRunSettings } from '../../model/run-settings.ts';
 import { DEFAULT_SERVICE, NO_PORT } from '../../model/service-variables.ts';
 import type { DesiredNodes } from '../reconcile/plan-nodes.ts';
 import { changedEnvironment } from './environment.ts';
@@ -63,11 +64,13 @@ export function desiredNodes(
     throw new CliError('USAGE', `${service} is a worker (ROLLCALL_PORT=none), so it cannot have a --route`);
   }
   const routes = isWorker ? undefined : (options.routes ?? before?.routes);
+  // What an app file has set, and no option changes, is kept.
+  const { routes: _routes, ...kept } = withoutRunSettings<Partial<Spec>>(before ?? {});
   return {
     service,
     count: options.nodes ?? currentCount(serviceNodes(containers, service)),
     prefix: options.prefix ?? currentPrefix(containers, service),
-    spec: { image, env, service, ...(routes && { routes }), ...run },
+    spec: { ...kept, image, env, service, ...(routes && { routes }), ...run },
   };
 }
 

@@ -1,16 +1,13 @@
 /** Actions on one container. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readStatus, setDrained } from '../../cluster/node-status.ts';
 import { secretPath } from '../../cluster/secrets.ts';
 import { stopSeconds } from '../../engine/create-options.ts';
+import { plainAliases } from '../../engine/extra-options.ts';
+import { healthOverride } from '../../engine/health-file.ts';
 import { resolveUserId } from '../../engine/user.ts';
-import {
-  type DesiredContainer,
-  displayName,
-  type FoundContainer,
-  isLive,
-  type Spec,
-} from '../../model/container.ts';
+import { type DesiredContainer, displayName, type FoundContainer, isLive } from '../../model/container.ts';
 import { extraNetworks } from '../../model/networks.ts';
 import type { DeployContext } from '../context.ts';
 import { inheritedVolumes } from '../volumes/inherited.ts';
@@ -24,7 +21,7 @@ export async function create(container: DesiredContainer, context: DeployContext
   const volumes = context.renewsVolumes ? {} : inheritedVolumes(container, imageVolumes, containers);
   const id = await engine.create(name, { ...container, inheritedVolumes: volumes });
   try {
-    await prepare(id, container.spec, extraNetworks(container, name, containers), context);
+    await prepare(id, container, extraNetworks(container, name, containers), context);
   } catch (error) {
     await engine.remove(id);
     throw error;
@@ -35,20 +32,24 @@ export async function create(container: DesiredContainer, context: DeployContext
 /** Adds the files and networks that the engine does not accept at creation. */
 async function prepare(
   id: string,
-  spec: Spec | undefined,
+  { role, spec }: Pick<FoundContainer, 'role' | 'spec'>,
   networks: readonly string[],
   { engine, keyFile, secrets }: DeployContext,
 ): Promise<void> {
   // Only the user that the container runs as can read it.
-  if (keyFile) await engine.putFile(id, { ...keyFile, owner: await resolveUserId(engine, id) });
+  if (keyFile && role !== 'plain')
+    await engine.putFile(id, { ...keyFile, owner: await resolveUserId(engine, id) });
   for (const [name, version] of Object.entries(spec?.secrets ?? {})) {
     const content = secrets.get(version);
     // Secrets are world-readable, as in Docker, because an app may drop privileges after it starts.
     if (content) await engine.putFile(id, { path: secretPath(name), content, mode: 0o444, owner: 0 });
   }
+  const health = role === 'backend' && spec && healthOverride(spec);
+  if (health) await engine.putFile(id, health);
+  const aliases = role === 'plain' && spec ? plainAliases(spec) : [];
   for (const network of networks) {
     // A network that the user connected may have been removed since.
-    if (await engine.network(network)) await engine.connect(network, id);
+    if (await engine.network(network)) await engine.connect(network, id, aliases);
   }
 }
 
@@ -70,7 +71,7 @@ export async function start(container: FoundContainer, context: DeployContext): 
   const { id, spec } = container;
   // The command that created it may have been interrupted before this.
   const missing = spec?.networks?.filter((network) => !container.networks.includes(network)) ?? [];
-  await prepare(id, spec, missing, context);
+  await prepare(id, container, missing, context);
   await context.engine.start(id);
   context.progress.done(
     displayName(container),

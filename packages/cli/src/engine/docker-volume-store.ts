@@ -1,0 +1,101 @@
+import { posix } from 'node:path';
+import { archiveOf, type Container, type Docker, entriesOf, statusOf } from '@rollcall/docker';
+import { LOCK_LABEL } from '../model/labels.ts';
+import { engineError } from './engine-error.ts';
+import type { VolumeDefinition, VolumeStore } from './volume-store.ts';
+
+const MOUNT_POINT = '/rollcall-volume';
+/** On the temporary containers. Its value is the name of the volume. */
+const VOLUME_LABEL = 'rollcall.volume';
+/** A temporary container that is older than this was left by an interrupted command. */
+const LEFTOVER_SECONDS = 60;
+
+/** The Engine API only reaches a volume's files through a container, so this creates one that is never started. */
+export class DockerVolumeStore implements VolumeStore {
+  readonly #docker: Docker;
+  readonly #host: string;
+  readonly #anyImage: () => Promise<string>;
+
+  constructor(docker: Docker, host: string, anyImage: () => Promise<string>) {
+    this.#docker = docker;
+    this.#host = host;
+    this.#anyImage = anyImage;
+  }
+
+  async exists(name: string): Promise<boolean> {
+    try {
+      await this.#docker.getVolume(name).inspect();
+      return true;
+    } catch (error) {
+      if (statusOf(error) === 404) return false;
+      throw engineError(this.#host, `inspect the volume ${name}`, error);
+    }
+  }
+
+  async ensure({ name, driver, driverOptions, labels }: VolumeDefinition): Promise<void> {
+    if (await this.exists(name)) return;
+    const options = { Name: name, Driver: driver, DriverOpts: { ...driverOptions }, Labels: { ...labels } };
+    await this.#attempt(`create the volume ${name}`, () => this.#docker.createVolume(options));
+  }
+
+  async readFiles(name: string): Promise<Map<string, string>> {
+    if (!(await this.exists(name))) return new Map();
+    const entries = await this.#mounted(name, async (container) =>
+      entriesOf(await container.getArchive({ path: MOUNT_POINT })),
+    );
+    const files = entries.filter(({ type }) => type === 'file');
+    return new Map(files.map(({ path, content }) => [posix.basename(path), content.toString('utf8')]));
+  }
+
+  async writeFiles(name: string, files: ReadonlyMap<string, string>): Promise<void> {
+    const entries = [...files].map(([file, content]) => [file, { content, mode: 0o400 }]);
+    await this.#mounted(name, async (container) => {
+      await container.putArchive(archiveOf(Object.fromEntries(entries)), { path: MOUNT_POINT });
+      await this.#removeLeftovers(name, LEFTOVER_SECONDS);
+    });
+  }
+
+  async discard(name: string): Promise<void> {
+    if (!(await this.exists(name))) return;
+    await this.#attempt(`remove the volume ${name}`, async () => {
+      await this.#removeLeftovers(name, 0);
+      await this.#docker.getVolume(name).remove();
+    });
+  }
+
+  async #mounted<T>(name: string, use: (container: Container) => Promise<T>): Promise<T> {
+    const Image = await this.#anyImage();
+    return await this.#attempt(`access the volume ${name}`, async () => {
+      const container = await this.#docker.createContainer({
+        Image,
+        Cmd: ['/absent'],
+        // Like a lock, it does not count as a user of its image.
+        Labels: { [VOLUME_LABEL]: name, [LOCK_LABEL]: '' },
+        HostConfig: { Binds: [`${name}:${MOUNT_POINT}`] },
+      });
+      try {
+        return await use(container);
+      } finally {
+        await container.remove({ force: true, v: true });
+      }
+    });
+  }
+
+  /** Ages are relative to the newest container, because the engine's clock may differ from this machine's. */
+  async #removeLeftovers(name: string, seconds: number): Promise<void> {
+    const filters = { label: [`${VOLUME_LABEL}=${name}`] };
+    const found = await this.#docker.listContainers({ all: true, filters });
+    const newest = Math.max(...found.map(({ Created }) => Created));
+    for (const { Id } of found.filter(({ Created }) => newest - Created >= seconds)) {
+      await this.#docker.getContainer(Id).remove({ force: true, v: true });
+    }
+  }
+
+  async #attempt<T>(what: string, action: () => Promise<T>): Promise<T> {
+    try {
+      return await action();
+    } catch (error) {
+      throw engineError(this.#host, what, error);
+    }
+  }
+}

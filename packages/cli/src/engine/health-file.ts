@@ -1,0 +1,36 @@
+/** The file from which a node reads its app's health command: see @rollcall/app-handler. */
+
+import type { Spec } from '../model/container.ts';
+import type { Healthcheck } from '../model/image-config.ts';
+import type { FileForContainer } from './engine.ts';
+import { extraOptions } from './extra-options.ts';
+
+export const HEALTH_FILE = 'opt/rollcall/app/health.json';
+
+/** Docker's defaults for the options that a HEALTHCHECK omits. */
+const DEFAULT_HEALTH = { intervalMs: 30_000, timeoutMs: 30_000, retries: 3 };
+const DEFAULT_SHELL = ['/bin/sh', '-c'];
+
+/** The content of the file; undefined without a health command. */
+export function healthText(
+  health: Healthcheck | null | undefined,
+  shell?: readonly string[] | null,
+): string | undefined {
+  const { Test, Interval, Timeout, Retries } = health ?? {};
+  const [kind, ...words] = Test ?? [];
+  if (kind !== 'CMD' && kind !== 'CMD-SHELL') return undefined;
+  const content = {
+    command: kind === 'CMD' ? words : [...(shell ?? DEFAULT_SHELL), ...words],
+    intervalMs: Interval ? Interval / 1e6 : DEFAULT_HEALTH.intervalMs,
+    timeoutMs: Timeout ? Timeout / 1e6 : DEFAULT_HEALTH.timeoutMs,
+    retries: Retries || DEFAULT_HEALTH.retries,
+  };
+  return `${JSON.stringify(content)}\n`;
+}
+
+/** The file for a node whose `healthcheck` replaces or disables its image's. A read-only root cannot take it. */
+export function healthOverride({ extras, readOnly }: Spec): FileForContainer | undefined {
+  if (!extras?.healthcheck?.test || readOnly) return undefined;
+  const content = healthText(extraOptions(extras).Healthcheck) ?? 'null\n';
+  return { path: `/${HEALTH_FILE}`, content, mode: 0o444, owner: 0 };
+}

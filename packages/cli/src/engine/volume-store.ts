@@ -1,0 +1,21 @@
+import type { Environment } from '../model/container.ts';
+
+export interface VolumeDefinition {
+  readonly name: string;
+  readonly driver?: string | undefined;
+  readonly driverOptions?: Environment | undefined;
+  readonly labels?: Environment | undefined;
+}
+
+/** The named volumes of an engine. The methods throw as those of `Engine` do. */
+export interface VolumeStore {
+  exists(name: string): Promise<boolean>;
+  /** Creates a volume unless it exists. */
+  ensure(volume: VolumeDefinition): Promise<void>;
+  /** Returns the files at the top of a volume by name; none if the volume does not exist. */
+  readFiles(name: string): Promise<Map<string, string>>;
+  /** Writes files that only root can read, in this order. The volume must exist. */
+  writeFiles(name: string, files: ReadonlyMap<string, string>): Promise<void>;
+  /** Deletes a volume of Rollcall's own, even if an interrupted command has left it mounted. */
+  discard(name: string): Promise<void>;
+}
