@@ -23,6 +23,7 @@ import { RequestSource } from './requests/request-source.ts';
 import { RequestStatistics } from './requests/request-statistics.ts';
 import { SharedRates } from './requests/shared-rates.ts';
 import { loadAwayServices } from './routes/service-files.ts';
+import { servesNames } from './routes/service-names.ts';
 import { NodeConnections } from './servers/node-connections.ts';
 import { NodeFiles } from './servers/node-files.ts';
 import { services } from './services.ts';
@@ -128,11 +129,12 @@ async function start(context: Context<BalancerConfig>): Promise<Balancer> {
       up: () => context.services.up('haproxy'),
     },
   });
-  const ownPorts = [
-    ...[WEB_PORT, STATS_PORT, ...agentPorts],
+  const ports = [
+    ...[settings.webPort ?? WEB_PORT, STATS_PORT, ...agentPorts],
     ...(config.adminPort ? [config.adminPort] : []),
     ...(https ? https.ports : []),
   ];
+  const reservedPorts = servesNames(config) ? [...ports, ...(config.publishedPorts ?? [])] : undefined;
   const balancer = new Balancer({
     context,
     haproxy,
@@ -143,7 +145,8 @@ async function start(context: Context<BalancerConfig>): Promise<Balancer> {
         ...own,
         haproxy,
         view: () => context.view(),
-        self: { name: node.name, ports: ownPorts },
+        self: { name: node.name, ports: [WEB_PORT, ...ports] },
+        reservedPorts,
         failedGraceMs: config.failedGraceSeconds * 1000,
         lock,
         log,

@@ -74,6 +74,20 @@ export const variables = {
     min: 8,
     max: 256,
   }),
+  serviceNames: oneOf({
+    name: 'ROLLCALL_SERVICE_NAMES',
+    about:
+      'Whether containers can call services by name; requires ROLLCALL_PUBLISHED_PORTS, and moves public HTTP to port 7880',
+    fallback: 'off',
+    words: ['on', 'off'],
+  }),
+  publishedPorts: parsed<readonly number[] | undefined>({
+    name: 'ROLLCALL_PUBLISHED_PORTS',
+    about: "The container's ports that are reachable from outside, on which calls by name are never served",
+    fallback: undefined,
+    allowed: 'a comma-separated list of ports, such as 7880,443',
+    parse: (text) => (/^[1-9]\d{0,4}(,[1-9]\d{0,4})*$/.test(text) ? text.split(',').map(Number) : undefined),
+  }),
   ...httpsVariables,
 };
 

@@ -34,6 +34,7 @@ export {
 export type { IsReachable } from './reachable.ts';
 export {
   DEFAULT_ROUTE,
+  INTERNAL_ROUTE,
   type PortRoute,
   parseRoute,
   parseRoutes,

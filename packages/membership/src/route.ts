@@ -9,6 +9,7 @@ import { domainToASCII } from 'node:url';
  * - `tcp:5432`: connections to this port
  * - `tls:db.example.com:5432`: those by TLS that ask for this host, decrypted by the balancer
  * - `sni:db.example.com:5432`: the same, left encrypted for the app
+ * - `@internal`: nothing from outside; other containers call the service by its name
  *
  * Nodes announce this spelling. One of an earlier version refuses a member with any other, so what people may write
  * beyond it is converted. A host with an underscore cannot be, and stays refused.
@@ -24,6 +25,12 @@ export interface ServiceRoute {
 }
 
 export const DEFAULT_ROUTE: Route = '/';
+
+/**
+ * The only route of a service that is not public. Earlier versions cannot parse it, so their nodes do not start with it
+ * and their balancers reject a node that announces it.
+ */
+export const INTERNAL_ROUTE: Route = '@internal';
 
 const HOST = /^(?=.{1,253}$)[a-z0-9](?:[a-z0-9-]{0,62})(?:\.[a-z0-9](?:[a-z0-9-]{0,62}))*$/;
 // No character that has a meaning in a HAProxy map, in its command line or in a list of routes.
@@ -87,10 +94,13 @@ export function routesProblem(text: string): string | undefined {
     }
   }
   if (parseRoutes(text)) return undefined;
+  if (given.map(parseRoute).includes(INTERNAL_ROUTE))
+    return `${INTERNAL_ROUTE} cannot be combined with other routes; public services can be called by name, too`;
   return 'a service cannot have both HTTP and TCP routes, because its port speaks only one protocol';
 }
 
 export function isMixed(routes: readonly Route[]): boolean {
+  if (routes.includes(INTERNAL_ROUTE)) return routes.some((route) => route !== INTERNAL_ROUTE);
   const tcp = routes.filter((route) => tcpPortOf(route) !== undefined).length;
   return tcp > 0 && tcp < routes.length;
 }
@@ -100,6 +110,7 @@ type Read = { readonly route: Route } | { readonly refused: string };
 function readRoute(text: string): Read {
   const given = text.trim();
   if (given === '') return { refused: 'it is empty; use `/` to match all requests' };
+  if (given === INTERNAL_ROUTE) return { route: given };
   if (/^(tcp|tls|sni):/i.test(given)) return readPortRoute(given);
   const [, scheme, site = '', path = '', more] =
     /^(?:([a-z][a-z0-9+.-]*):\/\/)?([^/?#]*)([^?#]*)(.*)$/is.exec(given) ?? [];

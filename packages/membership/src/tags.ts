@@ -2,7 +2,7 @@ import * as v from 'valibot';
 import { complaint } from './complaint.ts';
 import { DETAILS_BYTES_MAX, digestOf, formatDetails, routesBesideDetails } from './details.ts';
 import { MembershipError } from './errors.ts';
-import { DEFAULT_ROUTE, isKnownBefore, type ServiceRoute } from './route.ts';
+import { DEFAULT_ROUTE, INTERNAL_ROUTE, isKnownBefore, type ServiceRoute } from './route.ts';
 import { formatServiceRoutes, parseServiceRoutes } from './wire-routes.ts';
 
 export type BackendState = 'starting' | 'ready' | 'draining';
@@ -195,6 +195,8 @@ function toWire(tags: Tags): Record<string, string> {
     more: digestOf(details),
   });
   const fits = (some: readonly ServiceRoute[]) => encodedSize(withRoutes(some)) <= TAGS_LIMIT_BYTES;
+  // It makes an earlier balancer reject the node, whereas a request could name the placeholder route's host.
+  if (tags.claims?.some(({ route }) => route === INTERNAL_ROUTE)) return withRoutes(tags.claims);
   // A balancer that does not know settings would let everyone into a guarded service.
   const isHidden = tags.settings !== undefined && !tags.isUnguarded;
   return withRoutes(tags.claims && routesBesideDetails(isHidden ? [] : tags.claims, fits));

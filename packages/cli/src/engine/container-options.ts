@@ -3,6 +3,7 @@ import { oneOffLabels } from '../model/one-off.ts';
 import { appEntrypoint } from './app-command.ts';
 import type { ContainerDefaults } from './container-defaults.ts';
 import { createOptions } from './create-options.ts';
+import { serviceLinks } from './service-names.ts';
 
 /**
  * The Engine API's options for any container of a cluster. A one-off container has those of its service, except for
@@ -23,7 +24,7 @@ export function containerOptions(cluster: string, container: DesiredContainer, d
     Labels: { ...spec.labels, ...oneOffLabels(cluster) },
     Healthcheck: { Test: ['NONE'] },
     ExposedPorts: {},
-    NetworkingConfig: { EndpointsConfig: { [cluster]: {} } },
+    NetworkingConfig: { EndpointsConfig: { [cluster]: serviceLinks(container.spec) } },
     HostConfig: {
       ...options.HostConfig,
       PortBindings: {},

@@ -18,11 +18,11 @@ import type { ContainerDefaults } from './container-defaults.ts';
 import { extraHostOptions, extraOptions, plainAliases, plainOptions } from './extra-options.ts';
 import { logConfig } from './log-config.ts';
 import { mounts } from './mounts.ts';
+import { clusterEndpoint, publicWebPort, publishedPortsVariable } from './service-names.ts';
 
 /** The time that the container itself needs to exit, in seconds. */
 const STOP_RESERVE_SECONDS = 1;
 
-const WEB_PORT = '80/tcp';
 const HTTPS_PORT = '443/tcp';
 const HTTP3_PORT = '443/udp';
 const STATS_PORT = '1936/tcp';
@@ -47,6 +47,7 @@ export function createOptions(cluster: string, container: DesiredContainer, defa
     ...env,
     ...(!plain && serviceVariables(spec)),
     ...httpsVariables(published),
+    ...publishedPortsVariable(env, Object.keys(ports)),
     ...(hasApp && commandVariables(spec, defaults.image)),
   };
   // The names that nodes join through when ROLLCALL_JOIN is not set.
@@ -77,7 +78,7 @@ export function createOptions(cluster: string, container: DesiredContainer, defa
     // The engine rejects a host name and aliases for a container that shares another's network.
     ...(!spec.app && {
       Hostname: node,
-      NetworkingConfig: { EndpointsConfig: { [cluster]: { Aliases } } },
+      NetworkingConfig: { EndpointsConfig: { [cluster]: clusterEndpoint(spec, Aliases) } },
     }),
     ...extraOptions(spec.extras),
     ...plain?.options,
@@ -153,7 +154,7 @@ function portBindings(published: Published | undefined, env: Environment, isFirs
   const routes = Object.entries(tcp).map(([port, hostPort]) => [`${port}/tcp`, at(hostPort)]);
   return {
     ...Object.fromEntries(routes),
-    [WEB_PORT]: at(http),
+    [publicWebPort(env)]: at(http),
     ...(https !== undefined && { [HTTPS_PORT]: at(https) }),
     ...(https !== undefined && isOn(env['ROLLCALL_QUIC']) && { [HTTP3_PORT]: at(https) }),
     ...(isFirst && servesDns(env) && { '53/udp': at(DNS_PORT), '53/tcp': at(DNS_PORT) }),

@@ -37,6 +37,10 @@ export interface Spec extends RunSettings {
   readonly service?: string;
   /** Backends only. Undefined means that the image defines the routes. */
   readonly routes?: readonly string[];
+  /** The services that a node can call by name. */
+  readonly serviceNames?: readonly string[];
+  /** The same for a plain container. It is not a difference, so a new service does not restart a database. */
+  readonly initialServiceNames?: readonly string[];
   /** Balancers only. */
   readonly published?: Published;
   /** Sidecars only. */
@@ -154,6 +158,7 @@ export function differences(
   const [before, after] = [spec.routes, routes].map((each) => each?.join(', ') ?? '(image default)');
   if (before !== after) changes.push(`routes ${before} -> ${after}`);
   if (spec.service !== service) changes.push(`service ${spec.service} -> ${service}`);
+  if (!isDeepStrictEqual(spec.serviceNames, desired.spec.serviceNames)) changes.push('names of services');
   if (!samePublished(spec.published, published)) changes.push('ports');
   if (spec.isFromFile !== desired.spec.isFromFile) changes.push('managed by the app file');
   if (!isDeepStrictEqual(spec.beforeDeploy, desired.spec.beforeDeploy)) changes.push('before-deploy');

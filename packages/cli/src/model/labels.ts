@@ -24,6 +24,8 @@ export const specSchema = v.object({
   env: v.record(v.string(), v.string()),
   service: v.exactOptional(v.string()),
   routes: v.exactOptional(v.array(v.string())),
+  serviceNames: v.exactOptional(v.array(v.string())),
+  initialServiceNames: v.exactOptional(v.array(v.string())),
   published: v.exactOptional(
     v.object({
       bind: v.string(),

@@ -1,7 +1,14 @@
 import { createHash } from 'node:crypto';
 import { compileTemplate, escapeHaproxy, type Template } from '@rollcall/templating';
 import { BalancerError } from '../errors.ts';
-import { type BackendsAndPorts, isTlsPort, portName, portOf } from '../haproxy/backends-and-ports.ts';
+import {
+  type BackendsAndPorts,
+  internalPortName,
+  isInternalPort,
+  isTlsPort,
+  portName,
+  portOf,
+} from '../haproxy/backends-and-ports.ts';
 import { FINGERPRINT_VARIABLE } from '../haproxy/output.ts';
 import {
   CERTIFICATE_LIST,
@@ -47,6 +54,8 @@ export interface ConfigurationValues {
   readonly waitSeconds?: number;
   /** The size limit for a request's URL and headers, in KiB. Default 32. */
   readonly maxHeaderKb?: number;
+  /** The port for public HTTP. Default 80. */
+  readonly webPort?: number;
 }
 
 /** What stays the same while a balancer runs. */
@@ -93,6 +102,8 @@ interface TemplateValues
   readonly trustedProxies: readonly { readonly network: string }[];
   readonly services: readonly BackendValues[];
   readonly tcpPorts: readonly { readonly port: number }[];
+  /** Ports for calls by name. */
+  readonly internalPorts: readonly { readonly port: number }[];
   /** Ports where connections by TLS are told apart by their host. */
   readonly tlsPorts: readonly { readonly port: number; readonly isHttps: boolean }[];
   /** That of HTTPS is one of them. */
@@ -106,7 +117,6 @@ interface TemplateValues
   readonly https: boolean;
   readonly certificateList: string;
   readonly httpsHostsFile: string;
-  readonly webPort: number;
   readonly httpsPort: number;
   readonly statsPort: number;
   readonly serverStateFile: string;
@@ -213,21 +223,22 @@ function templateValues(
   );
   for (const server of servers) backends.get(server.backend)?.push(server);
   const https = acmeThumbprint !== '';
-  const tlsPorts = names
-    .filter(isTlsPort)
-    .flatMap((name) => portOf(name) ?? [])
-    .map((port) => ({ port, isHttps: https && port === HTTPS_PORT }));
+  const ports = (isKind: (name: string) => boolean) =>
+    names.filter(isKind).flatMap((name) => portOf(name) ?? []);
+  const tlsPorts = ports(isTlsPort).map((port) => ({ port, isHttps: https && port === HTTPS_PORT }));
   return {
     ipv6: true,
     proxyProtocol: false,
     sticky: true,
+    webPort: WEB_PORT,
     ...rest,
     ...backendValues(WEB, backends.get(WEB) ?? []),
     trustedProxies: trustedProxies.map((network) => ({ network })),
     services: [...backends].map(([name, group]) => backendValues(name, group)),
-    tcpPorts: names
-      .filter((name) => !isTlsPort(name))
-      .flatMap((name) => portOf(name) ?? [])
+    tcpPorts: ports((name) => !isTlsPort(name) && !isInternalPort(name)).map((port) => ({ port })),
+    // An unused one may still be listed when a route takes its port.
+    internalPorts: ports(isInternalPort)
+      .filter((port) => !names.includes(portName(port)) && !names.includes(portName(port, 'tls')))
       .map((port) => ({ port })),
     tlsPorts,
     passesTls: tlsPorts.some(({ isHttps }) => isHttps),
@@ -245,7 +256,6 @@ function templateValues(
     requestsSocket: REQUESTS_SOCKET,
     certificateList: CERTIFICATE_LIST,
     httpsHostsFile: HTTPS_HOSTS_FILE,
-    webPort: WEB_PORT,
     httpsPort: HTTPS_PORT,
     statsPort: STATS_PORT,
     serverStateFile: SERVER_STATE_FILE,
@@ -306,6 +316,8 @@ function placesIn(body: string, names: readonly string[]): string[] {
     if (kind !== '') section = kind === 'backend' || kind === 'listen' ? name : '';
     const [, by, port] = /^(?:frontend|listen)\s+(tcp|tls)-(\d+)\b/.exec(line) ?? [];
     if (by !== undefined) found.add(portName(Number(port), by as 'tcp' | 'tls'));
+    const internal = /^\s*bind .* name internal-(\d+)\b/.exec(line)?.[1];
+    if (internal !== undefined) found.add(internalPortName(Number(internal)));
     const backend = /^\s*# servers of (\S+)$/.exec(line)?.[1];
     if (backend && backend === section) found.add(backend);
   }

@@ -1,6 +1,8 @@
 import { settings } from '@rollcall/handler';
 import type { Log } from '@rollcall/membership';
 import { canListenOnIpv6 } from '../haproxy/start-problems.ts';
+import { PUBLIC_WEB_PORT } from '../ports.ts';
+import { servesNames } from '../routes/service-names.ts';
 import type { BalancerConfig } from '../variables.ts';
 import type { ConfigurationSettings } from './render.ts';
 
@@ -19,6 +21,11 @@ export async function configurationSettings(
     const message = 'ROLLCALL_PROXY_PROTOCOL=on has no effect unless ROLLCALL_TRUSTED_PROXIES is set';
     log.warn({}, message);
   }
+  if (config.serviceNames === 'on' && !servesNames(config)) {
+    const message =
+      'ROLLCALL_SERVICE_NAMES=on has no effect unless ROLLCALL_PUBLISHED_PORTS is set and omits port 80';
+    log.warn({}, message);
+  }
   return {
     adminPort: adminPort ?? null,
     // HAProxy's limit also holds when it stops for good.
@@ -30,6 +37,7 @@ export async function configurationSettings(
     accessLog,
     waitSeconds,
     maxHeaderKb,
+    ...(servesNames(config) && { webPort: PUBLIC_WEB_PORT }),
     ...(acmeThumbprint !== undefined && {
       acmeThumbprint,
       hstsSeconds,

@@ -4,7 +4,7 @@ import { type Server, WEB } from '../server.ts';
 
 /**
  * The names of the services' backends in HAProxy's configuration, and of the frontends for ports: `*:5432`, or `tls*:5432`
- * where connections by TLS are told apart by their host. HAProxy has to reload for a new one.
+ * where connections by TLS are told apart by their host, or `internal*:3000` for calls by name. HAProxy has to reload for a new one.
  */
 export type BackendsAndPorts = ReadonlySet<string>;
 
@@ -14,10 +14,18 @@ export const WEB_ALONE: BackendsAndPorts = new Set([WEB]);
 /** HAProxy reads the names from one line and prints them in one answer; both may have 16 KiB. */
 const NAMES_BYTES_MAX = 8_192;
 
-const PORT = /^(?:tls)?\*:(\d+)$/;
+const PORT = /^(?:tls|internal)?\*:(\d+)$/;
 
 export function portName(port: number, by: PortRoute['by'] = 'tcp'): string {
   return `${by === 'tcp' ? '' : 'tls'}*:${port}`;
+}
+
+export function internalPortName(port: number): string {
+  return `internal*:${port}`;
+}
+
+export function isInternalPort(name: string): boolean {
+  return name.startsWith('internal*:');
 }
 
 /** Undefined for the name of a backend. */

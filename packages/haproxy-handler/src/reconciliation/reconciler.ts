@@ -1,14 +1,7 @@
-import {
-  isBackend,
-  type Log,
-  type Member,
-  routesOf,
-  type ServiceRoute,
-  type View,
-} from '@rollcall/membership';
+import { isBackend, type Log, type Member, routesOf, type View } from '@rollcall/membership';
 import type { ServiceContent } from '../configuration/service-backends.ts';
 import { isBalancerError } from '../errors.ts';
-import { neededBy } from '../haproxy/backends-and-ports.ts';
+import { internalPortName, neededBy } from '../haproxy/backends-and-ports.ts';
 import {
   type HaproxyState,
   type LoadBalancer,
@@ -22,6 +15,7 @@ import type { Lock } from '../lock.ts';
 import { type AwayService, servicesAway, withoutTaken } from '../routes/away-services.ts';
 import { addressesInMap, type MemberAddresses, updateMemberAddresses } from '../routes/member-addresses.ts';
 import { type Routing, routingOf } from '../routes/routing.ts';
+import { internalPorts } from '../routes/service-names.ts';
 import { backendFor, keyOf, type RegisteredServer } from '../server.ts';
 import type { RefusedNode, Self } from '../servers/candidates.ts';
 import { type Drains, drainsInForce } from '../servers/drains.ts';
@@ -35,6 +29,8 @@ export interface ReconcilerOptions {
   readonly haproxy: LoadBalancer;
   readonly view: () => View | undefined;
   readonly self: Self;
+  /** The ports that calls by name cannot use; undefined if the balancer serves no such calls. */
+  readonly reservedPorts?: readonly number[] | undefined;
   readonly failedGraceMs: number;
   /** Held while HAProxy's servers are read and changed. */
   readonly lock: Lock;
@@ -110,14 +106,16 @@ export class Reconciler {
 
   /** The servers and routes for HAProxy's start. */
   get content(): ServiceContent {
-    const { view, self } = this.#options;
+    const { view, self, reservedPorts } = this.#options;
     const { registered, desired, routing } = this.#state;
-    const members = view()?.members;
+    const members = view()?.members.flatMap(backendOf);
+    const sections = (nodes: readonly Backend[]) =>
+      new Set([...neededBy(nodes, self.ports), ...internalPorts(nodes, reservedPorts)]);
     return {
       servers: withSmallestWeights(desired),
       routeMap: routing.routeMap,
-      needed: neededBy(registered, self.ports),
-      neededSoon: members && neededBy(members.flatMap(backendOf), self.ports),
+      needed: sections(registered),
+      neededSoon: members && sections(members),
     };
   }
 
@@ -175,8 +173,7 @@ export class Reconciler {
     const { log } = this.#options;
     const state = this.#decide(current, isFresh);
     const { routeMap } = state.routing;
-    // The others wait until HAProxy has a backend for them.
-    const possible = state.desired.filter(({ backend }) => current.configured.has(backend));
+    const possible = this.#possibleServers(state.desired, current);
     // A new process has read them from its file.
     if (this.#known && this.#known.worker !== current.worker) this.#protocols = protocolsOf(possible);
     const desired = withSmallestWeights(possible).map((server) => {
@@ -196,6 +193,19 @@ export class Reconciler {
     this.#known = failures.size === 0 ? stateAfter(current, applied) : undefined;
     this.#state = { ...state, current: stateAfter(current, applied), ...problemOf(failures, isFresh) };
     this.#rememberInstances(desired, applied, failures);
+  }
+
+  /** A new server waits until HAProxy has its backend and its port for calls by name. */
+  #possibleServers(desired: readonly RegisteredServer[], current: HaproxyState): RegisteredServer[] {
+    const { reservedPorts, unavailable } = this.#options;
+    const ports = internalPorts(desired, reservedPorts);
+    const isMissing = (name: string) =>
+      ports.has(name) && !current.configured.has(name) && !unavailable().has(name);
+    return desired.filter(
+      (server) =>
+        current.configured.has(server.backend) &&
+        (current.servers.has(keyOf(server)) || !isMissing(internalPortName(server.port))),
+    );
   }
 
   #speaksOther(server: RegisteredServer): boolean {
@@ -243,6 +253,7 @@ export class Reconciler {
       away,
       isUp: isUpBy(nodes, current),
       ownPorts: self.ports,
+      reservedPorts: this.#options.reservedPorts,
       routeMap,
       configured: current?.configured,
       unavailable: unavailable(),
@@ -312,10 +323,12 @@ function protocolsOf(servers: readonly RegisteredServer[]): Map<string, Register
   return new Map(servers.map((server) => [keyOf(server), server.protocol]));
 }
 
-function backendOf(member: Member): { backend: string; routes: readonly ServiceRoute[] }[] {
+type Backend = Pick<RegisteredServer, 'backend' | 'port' | 'routes'>;
+
+function backendOf(member: Member): Backend[] {
   if (member.status !== 'alive' || 'refused' in member || !isBackend(member.tags)) return [];
   const routes = routesOf(member.tags);
-  return [{ backend: backendFor(member.tags.service, routes), routes }];
+  return [{ backend: backendFor(member.tags.service, routes), port: member.tags.port, routes }];
 }
 
 function problemOf(

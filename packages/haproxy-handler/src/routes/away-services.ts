@@ -1,4 +1,4 @@
-import type { Route, ServiceRoute } from '@rollcall/membership';
+import { INTERNAL_ROUTE, type Route, type ServiceRoute } from '@rollcall/membership';
 import { mapKey, type RouteMap } from '../haproxy/state.ts';
 import type { RegisteredServer } from '../server.ts';
 import { currentSettings } from './current-settings.ts';
@@ -10,6 +10,8 @@ export interface AwayService {
   readonly service: string;
   readonly backend: string;
   readonly routes: readonly ServiceRoute[];
+  /** Its app's port, for calls by name. Earlier versions did not record it. */
+  readonly port?: number;
   /** Its settings hold for requests that wait for its next node, too. */
   readonly settings?: string;
 }
@@ -32,26 +34,28 @@ export function servicesAway(
   const present = new Set(servers.map(({ backend }) => backend));
   const gone = new Map<
     string,
-    { service: string; routes: Map<Route, number>; settings: string | undefined }
+    { service: string; port: number; routes: Map<Route, number>; settings: string | undefined }
   >();
-  for (const { backend, service, routes } of had.servers) {
+  for (const { backend, service, port, routes } of had.servers) {
     if (present.has(backend)) continue;
     const entry = gone.get(backend) ?? {
       service,
+      port,
       routes: new Map<Route, number>(),
       settings: currentSettings(had.servers, backend),
     };
     gone.set(backend, entry);
     for (const { route, since } of routes) {
-      if (had.routeMap.get(mapKey(route)) !== backend) continue;
+      if (!holds(backend, route, had.routeMap)) continue;
       entry.routes.set(route, Math.min(since, entry.routes.get(route) ?? since));
     }
   }
   const staying = before.filter(({ backend }) => !present.has(backend) && !gone.has(backend));
   if (staying.length === before.length && gone.size === 0) return before;
-  const added = [...gone].map(([backend, { service, routes, settings }]) => ({
+  const added = [...gone].map(([backend, { service, port, routes, settings }]) => ({
     service,
     backend,
+    port,
     routes: [...routes].map(([route, since]) => ({ route, since })),
     ...(settings !== undefined && { settings }),
   }));
@@ -60,9 +64,13 @@ export function servicesAway(
 
 /** Without routes that a service with nodes has now. */
 export function withoutTaken(away: readonly AwayService[], routeMap: RouteMap): readonly AwayService[] {
-  const isKept = (backend: string) => (each: ServiceRoute) => routeMap.get(mapKey(each.route)) === backend;
+  const isKept = (backend: string) => (each: ServiceRoute) => holds(backend, each.route, routeMap);
   if (away.every(({ backend, routes }) => routes.every(isKept(backend)))) return away;
   return away
     .map((each) => ({ ...each, routes: each.routes.filter(isKept(each.backend)) }))
     .filter(({ routes }) => routes.length > 0);
+}
+
+function holds(backend: string, route: Route, routeMap: RouteMap): boolean {
+  return route === INTERNAL_ROUTE || routeMap.get(mapKey(route)) === backend;
 }

@@ -1,4 +1,4 @@
-import { portRouteOf, type Route } from '@rollcall/membership';
+import { INTERNAL_ROUTE, portRouteOf, type Route } from '@rollcall/membership';
 import type { ParsedSettings } from '@rollcall/service-settings';
 import { type BackendsAndPorts, isOwnPort, lostPorts, portName } from '../haproxy/backends-and-ports.ts';
 import { mapKey, type RouteMap, WILDCARDS_KEY } from '../haproxy/state.ts';
@@ -8,6 +8,8 @@ import { mayServe } from '../servers/failed-nodes.ts';
 import type { IsUp } from '../servers/reachability.ts';
 import type { AwayService } from './away-services.ts';
 import { currentSettings, parseCached } from './current-settings.ts';
+import { internalRouting } from './internal-routes.ts';
+import { nameEntries } from './service-names.ts';
 import { settingsEntries } from './settings-entries.ts';
 
 export interface RoutingInput {
@@ -17,6 +19,8 @@ export interface RoutingInput {
   readonly isUp: IsUp;
   /** The balancer's own. */
   readonly ownPorts: readonly number[];
+  /** The ports that calls by name cannot use; undefined if the balancer serves no such calls. */
+  readonly reservedPorts?: readonly number[] | undefined;
   /** The current routes; undefined when they are not known. */
   readonly routeMap: RouteMap | undefined;
   /** What HAProxy's configuration has; undefined while HAProxy does not answer. */
@@ -103,6 +107,10 @@ export function routingOf(input: RoutingInput): Routing {
     routes.set(winner.backend, won);
     for (const other of others) if (other.isServed) refuse(other, whyLost(winner, other), service);
   }
+  const internal = internalRouting(input);
+  for (const service of internal.granted) granted.get(service)?.push(INTERNAL_ROUTE);
+  refused.push(...internal.refused);
+  if (input.reservedPorts) entries.push(...nameEntries([...input.away, ...input.servers]));
   for (const own of granted.values()) own.sort();
   if (entries.some(([key]) => key.startsWith('*.'))) entries.push([WILDCARDS_KEY, 'wildcards']);
   const settings = settingsByBackend(input);
@@ -157,6 +165,7 @@ function contendersByRoute({ servers, away, isUp, routeMap }: RoutingInput): Map
       contender.since = since;
     }
   }
+  all.delete(INTERNAL_ROUTE);
   return new Map([...all].map(([route, contenders]) => [route, [...contenders.values()]]));
 }
 

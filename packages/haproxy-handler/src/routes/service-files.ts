@@ -11,6 +11,7 @@ const AwayFile = v.array(
     backend: v.string(),
     /** The routes. */
     claims: v.array(v.object({ route: v.string(), since: v.number() })),
+    port: v.exactOptional(v.number()),
     settings: v.exactOptional(v.string()),
   }),
 );

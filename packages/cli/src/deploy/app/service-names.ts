@@ -1,4 +1,7 @@
+import { INTERNAL_ROUTE } from '@rollcall/membership';
 import type { Spec } from '../../model/container.ts';
+import { SERVICE_NAMES_ON } from '../../model/service-names.ts';
+import { NO_PORT } from '../../model/service-variables.ts';
 
 /** The specs of an app's containers. */
 export interface AppSpecs {
@@ -10,6 +13,18 @@ export interface AppSpecs {
 }
 
 /** Lets an app's containers call its services by name through the balancers. The order of the specs is kept. */
-export function withServiceNames(specs: AppSpecs): AppSpecs {
-  return specs;
+export function withServiceNames({ services, plain, balancers }: AppSpecs): AppSpecs {
+  const serviceNames = services.flatMap((spec) => (hasPort(spec) ? (spec.service ?? []) : [])).sort();
+  const withRoute = (spec: Spec): Spec =>
+    spec.routes || !hasPort(spec) ? spec : { ...spec, routes: [INTERNAL_ROUTE] };
+  return {
+    services: services.map((spec) => ({ ...withRoute(spec), serviceNames })),
+    plain: plain.map((spec) => ({ ...spec, initialServiceNames: serviceNames })),
+    // The balancers learn the names from the nodes, so a new service does not recreate them.
+    balancers: balancers.map((spec) => ({ ...spec, env: { ...spec.env, ...SERVICE_NAMES_ON } })),
+  };
+}
+
+function hasPort({ env }: Spec): boolean {
+  return env['ROLLCALL_PORT'] !== NO_PORT;
 }

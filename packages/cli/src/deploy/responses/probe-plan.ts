@@ -1,8 +1,8 @@
 /** The requests with which a node is probed, as its balancer would pass them on from a client. */
-import { tcpPortOf } from '@rollcall/membership';
+import { INTERNAL_ROUTE, tcpPortOf } from '@rollcall/membership';
 import { parseSettings, upstreamRequest } from '@rollcall/service-settings';
 import type { Environment } from '../../model/container.ts';
-import { NO_PORT, routesVariable } from '../../model/service-variables.ts';
+import { DEFAULT_SERVICE, NO_PORT, routesVariable } from '../../model/service-variables.ts';
 
 /** A service may have thousands of routes, which mostly lead to the same pages. */
 const ROUTES_MAX = 3;
@@ -21,6 +21,10 @@ export interface ProbeRequest {
 export function probedUrls(env: Environment): URL[] {
   if (env['ROLLCALL_PORT'] === NO_PORT) return [];
   const routes = routesVariable.parse(env[routesVariable.name] ?? '') ?? routesVariable.fallback;
+  if (routes.includes(INTERNAL_ROUTE)) {
+    const url = `http://${env['ROLLCALL_SERVICE'] ?? DEFAULT_SERVICE}/`;
+    return URL.canParse(url) ? [new URL(url)] : [];
+  }
   const anyHost = env['ROLLCALL_CHECK_HOST']?.trim() || 'localhost';
   return routes
     .filter((route) => tcpPortOf(route) === undefined)

@@ -1,0 +1,11 @@
+/** How containers are set up to call services by name. See docs/internals/balancer.md. */
+import type { Environment } from './container.ts';
+
+/** The network alias of the balancers that serve calls by name. */
+export const BALANCERS_ALIAS = 'rollcall-balancers';
+
+export const SERVICE_NAMES_ON: Environment = { ROLLCALL_SERVICE_NAMES: 'on' };
+
+export function servesNames(env: Environment): boolean {
+  return env['ROLLCALL_SERVICE_NAMES']?.trim().toLowerCase() === 'on';
+}

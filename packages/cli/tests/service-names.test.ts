@@ -1,0 +1,113 @@
+import { AMPLE_TIME, request, Stage, until } from '@rollcall/testkit';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { findTemplate } from '../src/cluster/lookup.ts';
+import { withServiceNames } from '../src/deploy/app/service-names.ts';
+import { SingleHostOrchestrator } from '../src/deploy/single-host.ts';
+import { connect } from '../src/engine/connect.ts';
+import type { Spec } from '../src/model/container.ts';
+import { recordedProgress } from '../src/model/test-progress.ts';
+import { ClusterUnderTest } from './cluster-under-test.ts';
+
+/** Calls the URL in its argument until /tmp/stop exists, and prints each distinct outcome. */
+const CALLER = `
+  const seen = new Set();
+  do {
+    const outcome = await fetch(process.argv[1]).then(
+      async (response) => (response.ok ? (await response.json()).host : response.status),
+      (error) => error.cause?.code,
+    );
+    seen.add(outcome);
+    fs.writeFileSync('/tmp/calling', '');
+    await timers.promises.setTimeout(20);
+  } while (!fs.existsSync('/tmp/stop'));
+  console.log([...seen].sort().join());`;
+
+let stage: Stage;
+let cluster: ClusterUnderTest;
+let orchestrator: SingleHostOrchestrator;
+const progress = recordedProgress();
+
+const service = (name: string, more: Partial<Spec> = {}): Spec => ({
+  image: 'rollcall/webapp',
+  service: name,
+  env: { ...AMPLE_TIME, ROLLCALL_PORT: '3000' },
+  ...more,
+});
+const web = service('web', { routes: ['/'] });
+const api = service('api');
+
+async function deploy(services: readonly Spec[], balancerEnv: Spec['env'] = {}): Promise<void> {
+  const published = { bind: '127.0.0.1', http: Number(cluster.http), stats: Number(cluster.stats) };
+  const balancer = { image: 'rollcall/haproxy', env: balancerEnv, published };
+  const specs = withServiceNames({ services, plain: [], balancers: [balancer] });
+  const withId = async (spec: Spec) => ({
+    spec,
+    imageId: (await stage.docker.getImage(spec.image).inspect()).Id,
+  });
+  const balancers = await Promise.all(specs.balancers.map(withId));
+  const nodes = await Promise.all(specs.services.map(withId));
+  await orchestrator.apply(
+    {
+      balancers: balancers.map((each) => ({ ...each, node: 'ha', role: 'balancer' })),
+      services: nodes.map((each) => {
+        const name = each.spec.service ?? '';
+        return { ...each, service: name, prefix: name, count: 1, replace: true, atATime: 1 };
+      }),
+    },
+    await orchestrator.read(),
+    { 'ready-limit': 600, watch: 0, waitForAll: true },
+  );
+}
+
+async function inWeb(...command: string[]): Promise<string> {
+  const { engine, containers } = await orchestrator.read();
+  const node = containers.find((each) => each.service === 'web');
+  return (await engine.exec(node?.id ?? '', command))?.stdout.trim() ?? '';
+}
+
+const callFromWeb = (url: string) => inWeb('node', '--input-type=module', '-e', CALLER, url);
+
+beforeAll(async () => {
+  stage = await Stage.open('service-names');
+  cluster = await ClusterUnderTest.open(stage);
+  const session = { progress, signal: new AbortController().signal };
+  orchestrator = new SingleHostOrchestrator(await connect(), cluster.name, session);
+  await deploy([web]);
+});
+afterAll(async () => {
+  await cluster?.close();
+  await stage?.close();
+});
+
+it('adds a service without replacing the balancer, and keeps it private', async () => {
+  const { ha } = await cluster.containers();
+  await deploy([web, api]);
+  expect((await cluster.containers())['ha']).toBe(ha);
+  for (const host of ['api', 'api:3000']) {
+    const response = await request(`http://127.0.0.1:${cluster.http}/`, { headers: { host } });
+    expect(response.text()).toContain('"web2"');
+  }
+  expect(await cluster.succeed('ps')).toMatch(/api +@internal/);
+});
+
+it('loses no call while the callee is deployed', async () => {
+  const outcomes = callFromWeb('http://api:3000/');
+  await until('the first call', () => inWeb('ls', '/tmp/calling'));
+  await deploy([web, { ...api, env: { ...api.env, VERSION: '2' } }]);
+  await inWeb('touch', '/tmp/stop');
+  expect(await outcomes).toBe('api1,api2');
+});
+
+it('follows a replaced balancer, from nodes and from one-off containers', async () => {
+  await deploy([web, { ...api, env: { ...api.env, VERSION: '2' } }], { ROLLCALL_STICKY: 'off' });
+  expect(await callFromWeb('http://api/')).toBe('api2');
+  const current = await orchestrator.read();
+  const { spec, imageId } = findTemplate(current, 'web');
+  const command = [
+    'node',
+    '-e',
+    "fetch('http://api:3000').then((r) => r.json()).then((r) => console.log('from', r.host))",
+  ];
+  expect(await orchestrator.runJob({ name: 'job', spec, imageId, command }, current)).toBe(0);
+  expect(progress.lines.join('')).toContain('from api2');
+});
