@@ -5,7 +5,11 @@ import { unmanagedCandidates } from './unmanaged.ts';
 
 const inNetwork = engineContainer('in-network', { networks: ['shop'] });
 const inProject = engineContainer('in-project', {
-  labels: { 'com.docker.compose.project': 'shop', 'com.docker.compose.service': 'web' },
+  labels: {
+    'com.docker.compose.oneoff': 'False',
+    'com.docker.compose.project': 'shop',
+    'com.docker.compose.service': 'web',
+  },
   networks: ['front'],
 });
 const besideProject = engineContainer('beside-project', { networks: ['shop_default'] });

@@ -185,9 +185,9 @@ export class DockerEngine extends DockerImageStore implements Engine {
   }
 
   async readBytes(id: string, path: string): Promise<Buffer | undefined> {
-    const reading = this.docker.getContainer(id).getArchive({ path });
-    const archive = await this.ask(`read ${path} from a container`, reading, [404]);
-    return archive && (await entriesOf(archive))[0]?.content;
+    const reading = this.docker.getContainer(id).getArchive({ path }).then(entriesOf);
+    const entries = await this.ask(`read ${path} from a container`, reading, [404]);
+    return entries?.[0]?.content;
   }
 
   async start(id: string): Promise<void> {

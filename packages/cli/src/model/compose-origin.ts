@@ -12,10 +12,15 @@ const labels = v.object({
   'com.docker.compose.oneoff': v.exactOptional(v.string()),
 });
 
+const CONTAINER_LABEL =
+  /^com\.docker\.compose\.(?:config-hash|container-number|oneoff|project\.working_dir)$/;
+
 /** Returns undefined for containers that Compose did not create, and for those of `docker compose run`. */
 export function parseComposeOrigin(all: Readonly<Record<string, string>>): ComposeOrigin | undefined {
   const parsed = v.safeParse(labels, all);
   if (!parsed.success || parsed.output['com.docker.compose.oneoff'] === 'True') return undefined;
+  // A container also inherits the project and the service from an image that Compose built.
+  if (!Object.keys(all).some((name) => CONTAINER_LABEL.test(name))) return undefined;
   return {
     project: parsed.output['com.docker.compose.project'],
     service: parsed.output['com.docker.compose.service'],

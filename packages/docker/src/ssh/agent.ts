@@ -1,6 +1,7 @@
 import { execFile } from 'node:child_process';
-import { Agent } from 'node:http';
+import { Agent, type ClientRequest } from 'node:http';
 import type { Duplex } from 'node:stream';
+import { failWithConnection } from './broken-response.ts';
 import { destinationArguments, type SshTarget } from './command.ts';
 import { SshMaster } from './master.ts';
 import { SshSession } from './session.ts';
@@ -26,6 +27,12 @@ export class SshAgent extends Agent {
   constructor(target: SshTarget) {
     super({ keepAlive: true, maxFreeSockets: MAX_IDLE });
     this.#target = target;
+  }
+
+  /** Node calls this for each request, although its types omit it. */
+  addRequest(request: ClientRequest, options: unknown): void {
+    failWithConnection(request);
+    (Agent.prototype as SshAgent).addRequest.call(this, request, options);
   }
 
   override createConnection(_: unknown, done?: (error: Error | null, session: Duplex) => void): undefined {

@@ -64,9 +64,9 @@ export function dialArguments(target: SshTarget, options: readonly string[]): st
   ];
 }
 
-/** A command with which the user can reproduce a failed connection. */
-export function checkCommand({ host, user, port }: SshTarget): string {
-  return `ssh ${port ? `-p ${port} ` : ''}${user ? `${user}@` : ''}${host} docker version`;
+/** The destination as a user would type it, for commands in messages. */
+export function loginArguments({ host, user, port }: SshTarget): string {
+  return `${port ? `-p ${port} ` : ''}${user ? `${user}@` : ''}${host}`;
 }
 
 /** ssh passes the remote command to a shell. */

@@ -1,9 +1,9 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
-import { stripVTControlCharacters } from 'node:util';
 import { SshError } from '../errors.ts';
-import { CONNECT_TIMEOUT_S, checkCommand, dialArguments, type SshTarget } from './command.ts';
+import { CONNECT_TIMEOUT_S, dialArguments, type SshTarget } from './command.ts';
+import { connectionFailure, disconnection } from './failure.ts';
 
 /** For the connection, the login and the engine's first response. Longer than ssh's own timeout, whose error is better. */
 export const LOGIN_TIMEOUT_MS = (CONNECT_TIMEOUT_S + 20) * 1000;
@@ -19,6 +19,7 @@ export class SshSession extends Duplex {
   readonly #target: SshTarget;
   readonly #child: ChildProcessWithoutNullStreams;
   #stderr = '';
+  #isOpen = false;
 
   /**
    * Resolves when the engine has responded through the session.
@@ -29,6 +30,7 @@ export class SshSession extends Duplex {
   static async open(target: SshTarget, options: readonly string[]): Promise<SshSession> {
     const session = new SshSession(target, options);
     await session.#ping();
+    session.#isOpen = true;
     return session;
   }
 
@@ -79,13 +81,11 @@ export class SshSession extends Duplex {
     });
   }
 
-  /** The last line of stderr is the error; the lines before it are details, such as a changed host key. */
   #fail(fallback: string): void {
-    const lines = stripVTControlCharacters(this.#stderr)
-      .split(/[\r\n]+/)
-      .filter((line) => line.trim() !== '');
-    const advice = `Make sure that \`${checkCommand(this.#target)}\` works without a prompt.`;
-    this.destroy(new SshError(lines.pop()?.replace(/\.$/, '') ?? fallback, [...lines, advice]));
+    const stderr = this.#stderr;
+    this.destroy(
+      this.#isOpen ? disconnection(stderr, fallback) : connectionFailure(this.#target, stderr, fallback),
+    );
   }
 
   override _read(): void {

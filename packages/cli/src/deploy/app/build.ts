@@ -105,6 +105,7 @@ async function runBuild(
 
 /** The classic image store keeps an image whose tag has moved to a new build. */
 async function removeIfDangling(engine: Engine, id: string): Promise<void> {
+  if ((await engine.imageId(id)) === undefined) return;
   const image = (await engine.images()).find((each) => each.id === id);
   if (image?.names.length === 0) await engine.removeUnusedImage(id);
 }

@@ -63,7 +63,11 @@ it('knows the balancers of a cluster whose network the project uses', () => {
     engineContainer('blue-ha', { labels: labels('ha', 'balancer'), networks: ['blue'] }),
     engineContainer('blue-s1', { labels: labels('s1', 'backend'), networks: ['blue'] }),
     engineContainer('shop-web-1', {
-      labels: { 'com.docker.compose.project': 'shop', 'com.docker.compose.service': 'web' },
+      labels: {
+        'com.docker.compose.oneoff': 'False',
+        'com.docker.compose.project': 'shop',
+        'com.docker.compose.service': 'web',
+      },
       networks: ['shop_default', 'blue'],
     }),
   ];

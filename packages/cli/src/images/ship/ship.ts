@@ -1,6 +1,7 @@
 /** Copies an image from one engine to another without a registry. */
 import { createHash } from 'node:crypto';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { rmSync } from 'node:fs';
+import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { SavedImage } from '@rollcall/docker';
@@ -31,12 +32,16 @@ export async function shipImage(shipment: Shipment, host: UploadHost): Promise<v
   const { from, to, id, title } = shipment;
   host.progress.waiting(`the transfer of ${title}`);
   const directory = await mkdtemp(join(tmpdir(), 'rollcall-image-')).catch(unwritable);
+  const removeDirectory = () => rmSync(directory, { recursive: true, force: true, maxRetries: 2 });
+  // After Ctrl-C, the process exits without waiting for this function.
+  process.once('exit', removeDirectory);
   try {
     const [image, present] = await Promise.all([unpack(from, id, directory, host.signal), to.imageLayers()]);
     await sendMissing(image, present, shipment, host);
   } finally {
     host.progress.end();
-    await rm(directory, { recursive: true, force: true });
+    process.off('exit', removeDirectory);
+    removeDirectory();
   }
 }
 

@@ -1,0 +1,22 @@
+import { expect, it } from 'vitest';
+import { chooseRoute, type ImageFacts, type ImageRoute } from './image-route.ts';
+
+const one = { digest: 'one', architecture: 'amd64' };
+const two = { digest: 'two', architecture: 'amd64' };
+const arm = { digest: 'arm', architecture: 'arm64' };
+
+it.each<[string, Partial<ImageFacts>, ImageRoute]>([
+  ['an image that no engine has', {}, 'pull'],
+  ['the same, if it is never pulled', { pull: 'never' }, 'absent'],
+  ["the server's image, although the local one differs", { present: one, local: two }, 'keep'],
+  ["the server's image, if it is always pulled", { present: one, local: one, pull: 'always' }, 'pull'],
+  ['a published local image', { local: one }, 'pull-or-ship'],
+  ['the same, if it is never pulled', { local: one, pull: 'never' }, 'ship'],
+  ['the same, of another architecture', { local: arm }, 'pull'],
+  ['a changed local build', { present: one, local: two, isUnpublished: true, pull: 'always' }, 'ship'],
+  ['an unchanged local build', { present: one, local: one, isUnpublished: true, pull: 'always' }, 'keep'],
+  ['a local build of another architecture', { local: arm, isUnpublished: true }, 'wrong-architecture'],
+])('routes %s', (_, facts, route) => {
+  const nothing = { present: undefined, local: undefined, isUnpublished: false };
+  expect(chooseRoute({ pull: 'missing', architecture: 'amd64', ...nothing, ...facts })).toBe(route);
+});
