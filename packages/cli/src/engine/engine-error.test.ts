@@ -35,6 +35,7 @@ it('distinguishes a command whose container has ended from one that cannot be ru
   const podman = (cause: string) => Object.assign(refused(500, 'x'), { json: { cause, message: 'x' } });
   const ended = [refused(404, 'x'), refused(409, 'x'), podman('container state improper')];
   expect([...ended, podman('no such exec session')].map(isNotRunning)).toEqual([true, true, true, true]);
+  expect(isNotRunning(refused(500, 'Container 01e505 is not running: Exited (0) 1 second ago'))).toBe(true);
   expect([refused(500, 'x'), podman('disk full'), new Error('ECONNRESET')].map(isNotRunning)).toEqual([
     ...[false, false, false],
   ]);

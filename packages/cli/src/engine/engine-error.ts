@@ -41,11 +41,14 @@ export function engineError(host: string, what: string, error: unknown): CliErro
 
 /** Podman reports these causes if a container exits before or during an exec. */
 const ENDED = ['container state improper', 'no such exec session'];
+/** Docker's message if a container exits between the creation and the start of an exec. */
+const JUST_ENDED = /\bContainer \w+ is not running\b/i;
 
-/** Whether an exec failed because the container is not running. Podman responds with 500 in that case. */
+/** Whether an exec failed because the container is not running. Engines may respond with 500 in that case. */
 export function isNotRunning(error: unknown): boolean {
   const { json } = error as { json?: { cause?: string } };
-  return [404, 409].includes(statusOf(error) ?? 0) || ENDED.includes(json?.cause ?? '');
+  if ([404, 409].includes(statusOf(error) ?? 0)) return true;
+  return ENDED.includes(json?.cause ?? '') || JUST_ENDED.test(engineMessage(error));
 }
 
 /** The engine's own message, without the client's additions. */
