@@ -3,7 +3,7 @@ import { commandName } from './commands/parser/command.ts';
 import { parseCommandLine } from './commands/parser/parse.ts';
 import { runCommand } from './commands/parser/run.ts';
 import type { Host } from './host.ts';
-import { CliError, EXIT } from './model/errors.ts';
+import { CliError, CommandExit, EXIT } from './model/errors.ts';
 import { clearLine } from './output/terminal-progress.ts';
 import { asTyped, createPaint } from './output/text.ts';
 
@@ -18,7 +18,7 @@ export async function rollcall(words: readonly string[], host: Host): Promise<nu
     if (parsed) await runCommand(parsed, host);
     return EXIT.done;
   } catch (error) {
-    return report(error, words, host);
+    return error instanceof CommandExit ? error.exitCode : report(error, words, host);
   }
 }
 

@@ -1,14 +1,19 @@
+import type { Readable } from 'node:stream';
 import type { Engine } from './engine/engine.ts';
 import type { Output } from './output/stream.ts';
 
 /** The environment in which a command runs. */
 export interface Host {
+  /** The input for `run` and `exec`. Without it, the command's stdin is empty. */
+  readonly stdin?: Readable;
   /** Receives results. */
   readonly stdout: Output;
   /** Receives progress, warnings and errors. */
   readonly stderr: Output;
   /** Aborted by Ctrl-C. */
   readonly signal: AbortSignal;
+  /** From now on, passes SIGINT, SIGTERM, SIGHUP and SIGPIPE to a handler instead of aborting `signal` or exiting. */
+  trapSignals?(handler: (signal: NodeJS.Signals) => void): void;
   /** The directory with the sources of Rollcall's images, if the package includes them. */
   readonly imageSources?: string;
   /** Where the search for a Compose file starts. The default is the process's working directory. */

@@ -1,5 +1,6 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Stage, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -7,7 +8,8 @@ import { findTemplate } from '../src/cluster/lookup.ts';
 import { SingleHostOrchestrator } from '../src/deploy/single-host.ts';
 import { connect } from '../src/engine/connect.ts';
 import { TerminalProgress } from '../src/output/terminal-progress.ts';
-import { ClusterUnderTest } from './cluster-under-test.ts';
+import { ClusterUnderTest, lostDuring } from './cluster-under-test.ts';
+import { Shell } from './shell.ts';
 
 const DOCKERFILE = `FROM rollcall/webapp AS source
 FROM rollcall/os
@@ -22,12 +24,11 @@ CMD ["node", "-e", "process.on('SIGTERM', () => process.exit()); http.createServ
 
 let stage: Stage;
 let cluster: ClusterUnderTest;
-let directory: string;
 
 beforeAll(async () => {
   stage = await Stage.open('one-off');
   cluster = await ClusterUnderTest.open(stage);
-  directory = await mkdtemp(join(tmpdir(), 'rollcall-one-off-'));
+  const directory = await stage.folder();
   await writeFile(join(directory, 'token'), 'hunter2');
   const image = await stage.image('app', DOCKERFILE);
   await cluster.up(
@@ -38,7 +39,6 @@ beforeAll(async () => {
 afterAll(async () => {
   await cluster?.run('down', '--volumes');
   await stage?.close();
-  await rm(directory, { recursive: true, force: true });
 });
 
 async function oneOffs() {
@@ -91,10 +91,80 @@ describe('a job', () => {
     const scratch = leftover?.Mounts.find(({ Destination }) => Destination === '/scratch')?.Name ?? '';
     await expect(stage.docker.getVolume(scratch).inspect()).rejects.toThrow('no such volume');
   });
+});
 
-  it('reports a missing program with its exit code', async () => {
-    const job = await startJob('/absent');
-    expect(await job.exitCode).toBe(127);
+/** Runs a script in which `rollcall` is the built program, for this cluster. */
+const shell = (script: string, options: { hasTerminal?: boolean } = {}) =>
+  new Shell(cluster.name, script, options);
+
+describe.each(['run', 'exec'])('rollcall %s', (command) => {
+  it("passes binary stdin to its end, keeps stderr apart, and exits with the command's code", async () => {
+    const input = randomBytes(3_000_000);
+    const script = 'cat; echo $COLOR $SIZE $(id -u) $PWD >&2; exit 42';
+    const session = shell(`rollcall ${command} web -e SIZE=XL -- sh -c '${script}'`);
+    session.stdin.end(input);
+    expect(await session.exitCode).toBe(42);
+    expect(session.stderr).toBe('blue XL 1234 /app\n');
+    expect(session.stdout.equals(input)).toBe(true);
     expect(await oneOffs()).toEqual([]);
   });
+
+  it('forwards a signal', async () => {
+    const script = 'trap "echo $(id -u) stopped; exit 7" HUP; echo begun; sleep 600 & wait';
+    const session = shell(`rollcall ${command} web --user 0 -- sh -c '${script}'`);
+    await session.printed('begun');
+    session.kill('SIGHUP');
+    expect(await session.exitCode).toBe(7);
+    expect(String(session.stdout)).toBe('begun\n0 stopped\n');
+  });
+
+  it('passes on the size and the keys of a terminal, and restores it', async () => {
+    const remote =
+      'until [ "$(stty size)" = "50 132" ]; do echo waiting; sleep 0.1; done; echo resized; sleep 600';
+    const script = `tty; stty -g; (rollcall ${command} web -- sh -c '${remote}'); echo "exit $?"; stty -g`;
+    const session = shell(script, { hasTerminal: true });
+    await session.printed('waiting');
+    const [device = '', mode] = String(session.stdout).split('\r\n');
+    execFileSync('stty', ['-F', device, 'rows', '50', 'cols', '132']);
+    await session.printed('resized\r\n');
+    session.stdin.write('\u0003');
+    await session.exitCode;
+    expect(String(session.stdout)).toContain(`exit 130\r\n${mode}\r\n`);
+  });
+});
+
+it('`run` stops the command when the reader of its output exits', async () => {
+  const session = shell('rollcall run web -- yes | head -n 1');
+  await session.exitCode;
+  expect([String(session.stdout), session.stderr]).toEqual(['y\n', '']);
+  expect(await oneOffs()).toEqual([]);
+});
+
+it('`restart` replaces a node that has a volume, and loses no request', async () => {
+  const lost = await lostDuring(cluster, () =>
+    cluster.succeed('restart', '--watch', '0', '--ready-limit', '600'),
+  );
+  expect(lost).toEqual([]);
+  expect(Object.keys(await cluster.containers())).toEqual(['ha', 's2']);
+  const session = shell(`rollcall exec s2 -- sh -c 'echo $COLOR $PORT $(cat /run/secrets/token)'`);
+  await session.exitCode;
+  expect(String(session.stdout)).toBe('blue 3000 hunter2\n');
+});
+
+it('the console of a killed `run` is removed by the next one, and does not block `down`', async () => {
+  await cluster.succeed('scale', '0');
+  const killedConsole = async () => {
+    const remote = 'trap exit TERM; echo begun; sleep 600 & wait';
+    const session = shell(`echo $$; rollcall run web -- sh -c '${remote}'`, { hasTerminal: true });
+    await session.printed('begun');
+    process.kill(Number.parseInt(String(session.stdout), 10), 'SIGKILL');
+    await session.exitCode;
+    return (await oneOffs()).map(({ Id }) => Id);
+  };
+  const [first] = await killedConsole();
+  const remaining = await killedConsole();
+  expect(remaining).toHaveLength(1);
+  expect(remaining).not.toContain(first);
+  await cluster.succeed('down', '--volumes');
+  expect(await cluster.leftovers()).toEqual([]);
 });

@@ -24,6 +24,7 @@ export {
   type ExecConnection,
   type ExecResult,
   execIn,
+  exitCodeOf,
   type Frame,
   framesOf,
   linesOf,

@@ -104,9 +104,14 @@ export async function execIn(
     ...(user !== undefined && { User: user }),
   });
   const output = await outputOf((await exec.start({})) as Readable);
+  return { ...output, exitCode: await exitCodeOf(exec) };
+}
+
+/** Waits until a command whose output has ended has exited. */
+export async function exitCodeOf(exec: Awaited<ReturnType<Container['exec']>>): Promise<number> {
   for (;;) {
     const { Running, ExitCode } = await exec.inspect();
-    if (!Running) return { ...output, exitCode: ExitCode ?? 0 };
+    if (!Running) return ExitCode ?? 0;
     await sleep(EXIT_CODE_EVERY_MS);
   }
 }

@@ -1,29 +1,13 @@
-import { readFileSync, readlinkSync } from 'node:fs';
-import { hostname, userInfo } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { statusOf } from '@rollcall/docker';
-import * as v from 'valibot';
 import type { Engine } from '../engine/engine.ts';
 import type { EngineContainer } from '../model/engine-container.ts';
 import { CliError } from '../model/errors.ts';
 import { LOCK_LABEL } from '../model/labels.ts';
 import type { Progress } from '../model/progress.ts';
+import { type Holder, hasExited, parseHolder, thisProcess } from './holder.ts';
 
 const HEARTBEAT_FILE = '/pulse';
-
-const holderLabel = v.pipe(
-  v.string(),
-  v.parseJson(),
-  v.object({
-    command: v.string(),
-    user: v.string(),
-    host: v.string(),
-    pid: v.number(),
-    /** Identifies the PID namespace; undefined on systems without one. */
-    processes: v.exactOptional(v.string()),
-  }),
-);
-type Holder = v.InferOutput<typeof holderLabel>;
 
 export interface LockTimes {
   /** The interval of the holder's heartbeat. */
@@ -74,7 +58,7 @@ export class ClusterLock {
       const other = (await engine.containers()).find((each) => each.name === name);
       if (other) {
         const holder = holderOf(other);
-        if (isGone(holder) || (await heartbeat.hasStopped(other))) {
+        if (hasExited(holder) || (await heartbeat.hasStopped(other))) {
           // Remove it by ID, because another waiting command may have taken the name by now.
           await engine.remove(other.id);
           continue;
@@ -149,8 +133,8 @@ function takenOver(): CliError {
 
 /** @throws CliError `NAME_TAKEN` if the container is not a lock */
 function holderOf({ name, labels }: EngineContainer): Holder {
-  const parsed = v.safeParse(holderLabel, labels[LOCK_LABEL]);
-  if (parsed.success) return parsed.output;
+  const holder = parseHolder(labels[LOCK_LABEL]);
+  if (holder) return holder;
   throw new CliError(
     'NAME_TAKEN',
     `the name "${name}" is taken by a container that does not belong to Rollcall`,
@@ -158,40 +142,4 @@ function holderOf({ name, labels }: EngineContainer): Holder {
       advice: 'Remove or rename it. Rollcall uses that name for the cluster lock.',
     },
   );
-}
-
-function thisProcess(command: string): Holder {
-  const processes = visibleProcesses();
-  const { pid } = process;
-  return { command, user: userName(), host: hostname(), pid, ...(processes !== undefined && { processes }) };
-}
-
-function userName(): string {
-  try {
-    return userInfo().username;
-  } catch {
-    // The user has no name, which is common in containers.
-    return `user ${process.getuid?.() ?? '?'}`;
-  }
-}
-
-/** Whether the process has certainly exited. */
-function isGone({ pid, processes }: Holder): boolean {
-  if (processes === undefined || processes !== visibleProcesses()) return false;
-  try {
-    process.kill(pid, 0);
-    return false;
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'ESRCH';
-  }
-}
-
-/** Combines the boot ID and the PID namespace, so it is equal for processes that can see each other. */
-function visibleProcesses(): string | undefined {
-  try {
-    const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
-    return `${boot} ${readlinkSync('/proc/self/ns/pid')}`;
-  } catch {
-    return undefined;
-  }
 }

@@ -3,6 +3,7 @@ import { rejectComposeCluster } from '../cluster/compose-guard.ts';
 import { otherClusters } from '../cluster/lookup.ts';
 import { readOverview } from '../cluster/overview/overview.ts';
 import { createContext } from '../deploy/context.ts';
+import { removeOneOffs } from '../deploy/one-off/remove.ts';
 import { forgetService } from '../deploy/reconcile/forget-service.ts';
 import { remove } from '../deploy/reconcile/lifecycle.ts';
 import { disconnectApps } from '../deploy/reconcile/sidecars.ts';
@@ -68,6 +69,7 @@ async function removeCluster(
   host: CommandHost,
 ): Promise<void> {
   const { name, engine, containers } = found;
+  await removeOneOffs(found, host);
   await stopAll(found, host);
   await disconnectApps(containers, found);
   for (const network of networks) await removeNetwork(engine, network);

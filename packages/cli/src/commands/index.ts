@@ -2,13 +2,17 @@ import { add } from './add.ts';
 import { deploy } from './deploy.ts';
 import { down } from './down.ts';
 import { drain } from './drain.ts';
+import { exec } from './exec.ts';
 import { images } from './images.ts';
+import { init } from './init.ts';
 import { logs } from './logs.ts';
 import { maintenance } from './maintenance.ts';
 import { type Command, commandName } from './parser/command.ts';
 import { ps } from './ps.ts';
 import { remove } from './remove.ts';
 import { render } from './render.ts';
+import { restart } from './restart.ts';
+import { run } from './run.ts';
 import { scale } from './scale.ts';
 import { up } from './up.ts';
 import { upgrade } from './upgrade.ts';
@@ -18,8 +22,9 @@ import { wrap } from './wrap.ts';
 /** The commands in the order of the help. The parser adds `completion`. */
 export const commandGroups: Readonly<Record<string, readonly Command[]>> = {
   'Everyday commands': [up, deploy, ps, logs, scale, why, down],
+  'Container commands': [run, exec, restart],
   'Traffic commands': [drain, maintenance, add, remove],
-  'Setup commands': [upgrade, wrap, images, render],
+  'Setup commands': [init, upgrade, wrap, images, render],
 };
 
 export const commands: readonly Command[] = Object.values(commandGroups).flat();

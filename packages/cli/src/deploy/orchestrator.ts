@@ -2,11 +2,14 @@ import type { Cluster } from '../cluster/cluster.ts';
 import type { Overview } from '../cluster/overview/overview.ts';
 import type { SecretTexts } from '../cluster/secrets.ts';
 import type { LogOptions } from '../engine/engine.ts';
+import type { AttachedProcess, ExecOptions } from '../engine/processes.ts';
 import type { FoundContainer } from '../model/container.ts';
+import type { TemplateContainer } from '../model/nodes.ts';
 import type { RolloutOptions } from './context.ts';
 import type { DrainResult } from './drain.ts';
 import type { Job } from './one-off/job.ts';
 import type { DesiredCluster } from './reconcile/plan.ts';
+import type { RestartPacing } from './restart/plan.ts';
 
 export interface ApplyOptions extends RolloutOptions {
   /** The contents of the secrets on the command line. Other secrets are taken from the existing nodes. */
@@ -14,6 +17,8 @@ export interface ApplyOptions extends RolloutOptions {
   /** Also waits for the balancers and for those nodes of the desired services that needed no change. */
   readonly waitForAll?: boolean;
 }
+
+export type RestartOptions = RolloutOptions & RestartPacing;
 
 /**
  * Runs the nodes of one cluster. Commands state what they want through this interface and leave open how containers
@@ -36,6 +41,12 @@ export interface Orchestrator {
    * @returns the command's exit code
    */
   runJob(job: Job, current: Cluster): Promise<number>;
+  /** Starts a command in a one-off container with the image and spec of `template`, which is removed afterwards. */
+  run(template: TemplateContainer, options: ExecOptions, current: Cluster): Promise<AttachedProcess>;
+  /** Starts a command in a running container. */
+  exec(container: FoundContainer, options: ExecOptions): Promise<AttachedProcess>;
+  /** Restarts containers with their images and specs, and rolls a failed replacement back. */
+  restart(targets: readonly FoundContainer[], current: Cluster, options: RestartOptions): Promise<void>;
   /** Reports all nodes, including unmanaged ones, and how the balancers see them. */
   status(): Promise<Overview>;
   /** Takes a node out of rotation and waits for its requests in flight. */

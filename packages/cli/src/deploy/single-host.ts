@@ -3,15 +3,19 @@ import { setDrained } from '../cluster/node-status.ts';
 import { type Overview, readOverview } from '../cluster/overview/overview.ts';
 import { readerWithUnmanagedNodes } from '../cluster/unmanaged.ts';
 import type { Engine, LogOptions } from '../engine/engine.ts';
+import type { AttachedProcess, ExecOptions } from '../engine/processes.ts';
 import type { FoundContainer } from '../model/container.ts';
+import type { TemplateContainer } from '../model/nodes.ts';
 import { createContext, type DeployContext, type RolloutOptions } from './context.ts';
 import { type DrainResult, untilDrained } from './drain.ts';
+import { startExec, startOneOff } from './one-off/attached.ts';
 import { type Job, runJob } from './one-off/job.ts';
-import type { ApplyOptions, Orchestrator } from './orchestrator.ts';
+import type { ApplyOptions, Orchestrator, RestartOptions } from './orchestrator.ts';
 import { untilAllReady, untilReady } from './readiness/wait.ts';
 import type { DesiredCluster } from './reconcile/plan.ts';
 import { reconcile } from './reconcile/reconcile.ts';
 import { startedBy } from './reconcile/steps.ts';
+import { restart } from './restart/restart.ts';
 
 type Session = Pick<DeployContext, 'progress' | 'signal'>;
 
@@ -41,6 +45,22 @@ export class SingleHostOrchestrator implements Orchestrator {
 
   async runJob(job: Job, current: Cluster): Promise<number> {
     return await runJob(job, await createContext(current, this.#session, {}, job.secrets));
+  }
+
+  async run(template: TemplateContainer, options: ExecOptions, current: Cluster): Promise<AttachedProcess> {
+    return await startOneOff(template, options, await createContext(current, this.#session));
+  }
+
+  async exec(container: FoundContainer, options: ExecOptions): Promise<AttachedProcess> {
+    return await startExec(container, options, this.#cluster.engine);
+  }
+
+  async restart(
+    targets: readonly FoundContainer[],
+    current: Cluster,
+    options: RestartOptions,
+  ): Promise<void> {
+    await restart(targets, options, await createContext(current, this.#session, options));
   }
 
   async status(): Promise<Overview> {

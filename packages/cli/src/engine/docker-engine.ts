@@ -18,6 +18,7 @@ import type { Mount } from '../model/mounts.ts';
 import { type ContainerDefaults, readContainerDefaults } from './container-defaults.ts';
 import { containerOptions } from './container-options.ts';
 import { DockerImageStore } from './docker-image-store.ts';
+import { DockerProcesses } from './docker-processes.ts';
 import { DockerVolumeStore } from './docker-volume-store.ts';
 import type {
   ContainerCreation,
@@ -42,6 +43,7 @@ import { stdoutLines } from './stdout-lines.ts';
 export class DockerEngine extends DockerImageStore implements Engine {
   readonly variables: DockerVariables;
   readonly volumes = new DockerVolumeStore(this.docker, this.host, () => this.anyImage());
+  readonly processes = new DockerProcesses(this.docker, this.host);
   /** By image ID. */
   readonly #defaults = new Map<string, Promise<ContainerDefaults>>();
 

@@ -3,6 +3,7 @@ import type { ContainerState, DesiredContainer, Environment } from '../model/con
 import type { EngineContainer } from '../model/engine-container.ts';
 import type { Mount } from '../model/mounts.ts';
 import type { ImageStore } from './image-store.ts';
+import type { Processes } from './processes.ts';
 import type { VolumeStore } from './volume-store.ts';
 
 /** The properties of an engine that decide whether containers see the addresses of their clients. */
@@ -97,6 +98,7 @@ export interface Engine extends ImageStore {
   readonly variables: DockerVariables;
   /** Whether its published ports are ports of this machine. */
   readonly isLocal: boolean;
+  readonly processes: Processes;
 
   readonly volumes: VolumeStore;
   containers(): Promise<EngineContainer[]>;

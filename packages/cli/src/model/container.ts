@@ -82,6 +82,12 @@ export interface DesiredContainer {
 
 export interface OneOff {
   readonly command: readonly string[];
+  /** Undefined for a job, which has no stdin and outlives the process that starts it. */
+  readonly attachment?: {
+    readonly hasTerminal: boolean;
+    /** Identifies the attached process. */
+    readonly holder: string;
+  };
 }
 
 export type ContainerState = 'created' | 'running' | 'paused' | 'restarting' | 'removing' | 'exited' | 'dead';

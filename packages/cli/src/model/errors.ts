@@ -64,3 +64,14 @@ export class CliError extends Error {
     return EXIT_CODES[this.code];
   }
 }
+
+/** Makes `rollcall` exit with the code of a command that it ran for the user. The command has printed its own error. */
+export class CommandExit extends Error {
+  override readonly name = 'CommandExit';
+  readonly exitCode: number;
+
+  constructor(exitCode: number) {
+    super(`the command exited with code ${exitCode}`);
+    this.exitCode = exitCode;
+  }
+}

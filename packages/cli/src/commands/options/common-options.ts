@@ -43,6 +43,16 @@ export const node = single({
   read: (text) => (isNodeName(text) ? text : undefined),
 });
 
+/** The name of a service or a node. The service of a plain container has the syntax of Compose. */
+export function target(help: OptionHelp) {
+  return single({
+    placeholder: 'NAME',
+    ...help,
+    allowed: 'a name of letters, digits, ".", "_" and "-"',
+    read: (text) => (/^[\w.-]+$/.test(text) ? text : undefined),
+  });
+}
+
 export function serviceName<Fallback = undefined>(settings: ValueHelp<Fallback>) {
   return single<string, Fallback>({
     placeholder: 'NAME',

@@ -1,4 +1,5 @@
 import { readCluster } from '../../cluster/cluster.ts';
+import { targetNames } from '../../cluster/targets.ts';
 import { requireAnyNodes } from '../../cluster/unmanaged.ts';
 import { locateCluster } from '../../deploy/app/locate.ts';
 import type { Host } from '../../host.ts';
@@ -13,7 +14,7 @@ export const COMPLETION_REQUEST = '--get-yargs-completions';
 const CLUSTER_OPTIONS = ['--cluster', '-c'];
 
 /**
- * Completes names that only the engine knows: clusters after `--cluster`, and nodes as a command's argument.
+ * Completes names that only the engine knows: clusters after `--cluster`, and nodes or services as a command's argument.
  *
  * @returns undefined for any other word, or when no completion was requested
  */
@@ -22,16 +23,16 @@ export async function completeNames(words: readonly string[], host: Host): Promi
   if (request !== COMPLETION_REQUEST) return undefined;
   const isCluster = CLUSTER_OPTIONS.includes(rest.at(-2) ?? '');
   const command = findCommand(name);
-  const isNode = command && positionalNames(command).includes('node') && !rest.at(-1)?.startsWith('-');
-  if (!isCluster && !isNode) return undefined;
+  const [argument = ''] = command && !rest.at(-1)?.startsWith('-') ? positionalNames(command) : [];
+  if (!isCluster && argument !== 'node' && argument !== 'target') return undefined;
   try {
     const at = rest.findIndex((word) => CLUSTER_OPTIONS.includes(word));
     const cluster = at < 0 || isCluster ? undefined : rest[at + 1];
     const location = await locateCluster({ cluster, files: [] }, host);
     const engine = await connectToCluster(location, host);
     if (isCluster) return clusterNames(await engine.containers());
-    const { containers } = await requireAnyNodes(await readCluster({ name: location.name, engine }));
-    return containers.map(displayName);
+    const found = await requireAnyNodes(await readCluster({ name: location.name, engine }));
+    return argument === 'node' ? found.containers.map(displayName) : targetNames(found);
   } catch {
     // Without an engine there is nothing to complete, and a message would end up in the command line.
     return [];

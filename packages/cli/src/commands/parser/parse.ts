@@ -55,7 +55,13 @@ export async function parseCommandLine(
     .version(VERSION)
     .strict()
     .demandCommand(1, 'a command is missing')
-    .parserConfiguration({ 'greedy-arrays': false, 'dot-notation': false, 'camel-case-expansion': false })
+    .parserConfiguration({
+      'greedy-arrays': false,
+      'dot-notation': false,
+      'camel-case-expansion': false,
+      // yargs would read the flag --no-tty as the negation of --tty.
+      'boolean-negation': !Object.keys(named?.options ?? {}).some((name) => name.startsWith('no-')),
+    })
     .completion(
       'completion',
       COMPLETION_SUMMARY,

@@ -9,9 +9,9 @@ import { type Command, commandName, positionalNames, trailingOption } from './co
 const SYNONYMS: ReadonlyMap<string, readonly string[]> = new Map([
   ['stop', ['down', 'drain', 'scale', 'remove']],
   ['start', ['up']],
-  ['run', ['up', 'add']],
+  ['shell', ['exec', 'run']],
+  ['console', ['run', 'exec']],
   ['create', ['up']],
-  ['restart', ['deploy', 'up']],
   ['update', ['deploy', 'up', 'upgrade']],
   ['rollout', ['deploy']],
   ['delete', ['down', 'remove', 'scale']],
@@ -56,7 +56,7 @@ export function unknownOption(words: readonly string[], command: Command): CliEr
   const known = optionNames(command);
   for (const word of words) {
     const [, dashes = '', name = ''] = /^(--?)([A-Za-z][^=\s]*)/.exec(word) ?? [];
-    const isLong = dashes === '--' && !known.includes(name.replace(/^no-/, ''));
+    const isLong = dashes === '--' && !known.includes(name) && !known.includes(name.replace(/^no-/, ''));
     // yargs would read several letters after one dash as separate options.
     const isName = dashes === '-' && name.length > 1 && known.includes(name.toLowerCase());
     if (isLong || isName) return noSuchOption(`${dashes}${name}`, name, command);

@@ -32,7 +32,7 @@ export async function create(container: DesiredContainer, context: DeployContext
 /** Adds the files and networks that the engine does not accept at creation. */
 async function prepare(
   id: string,
-  { role, spec }: Pick<FoundContainer, 'role' | 'spec'>,
+  { role, spec, oneOff }: Pick<FoundContainer, 'role' | 'spec'> & Pick<DesiredContainer, 'oneOff'>,
   networks: readonly string[],
   { engine, keyFile, secrets }: DeployContext,
 ): Promise<void> {
@@ -44,9 +44,9 @@ async function prepare(
     // Secrets are world-readable, as in Docker, because an app may drop privileges after it starts.
     if (content) await engine.putFile(id, { path: secretPath(name), content, mode: 0o444, owner: 0 });
   }
-  const health = role === 'backend' && spec && healthOverride(spec);
+  const health = role === 'backend' && spec && !oneOff && healthOverride(spec);
   if (health) await engine.putFile(id, health);
-  const aliases = role === 'plain' && spec ? plainAliases(spec) : [];
+  const aliases = role === 'plain' && spec && !oneOff ? plainAliases(spec) : [];
   for (const network of networks) {
     // A network that the user connected may have been removed since.
     if (await engine.network(network)) await engine.connect(network, id, aliases);

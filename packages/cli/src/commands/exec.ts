@@ -1,0 +1,31 @@
+import { findRunningTarget } from '../cluster/targets.ts';
+import { requireAnyNodes } from '../cluster/unmanaged.ts';
+import { attachOptions, runAttached } from './attach.ts';
+import { openCluster } from './open-cluster.ts';
+import { clusterOptions, target } from './options/common-options.ts';
+import { required } from './options/options.ts';
+import { defineCommand } from './parser/command.ts';
+
+export const exec = defineCommand({
+  usage: 'exec <target>',
+  summary: 'Run a command in a running container',
+  details: [
+    "The command runs with the app's user, environment and working directory, and its exit code becomes that " +
+      "of `rollcall`. For a service, it runs in the first running node. The image's ENTRYPOINT is not used.",
+  ],
+  options: {
+    target: required(target({ description: 'Name of a service or a node' })),
+    ...attachOptions,
+    ...clusterOptions,
+  },
+  examples: [
+    ['Open a shell in the node s2', 'rollcall exec s2 -- sh'],
+    ['Back up a database', 'rollcall exec db -- pg_dump -U postgres > backup.sql'],
+  ],
+  locks: false,
+  async run(values, host) {
+    const orchestrator = await openCluster(values, host);
+    const container = findRunningTarget(await requireAnyNodes(await orchestrator.read()), values.target);
+    await runAttached(values, host, (options) => orchestrator.exec(container, options));
+  },
+});

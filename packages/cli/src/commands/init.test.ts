@@ -1,0 +1,152 @@
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { rollcall } from '../cli.ts';
+import { readData } from '../deploy/init/yaml-text.ts';
+
+let directory: string;
+beforeEach(async () => {
+  directory = join(await mkdtemp(join(tmpdir(), 'rollcall-init-')), 'My Shop');
+  await mkdir(directory);
+});
+afterEach(() => rm(dirname(directory), { recursive: true }));
+
+const write = (name: string, content: string | Buffer) => writeFile(join(directory, name), content);
+const read = (name = 'compose.yaml') => readFile(join(directory, name), 'utf8');
+
+async function init(...words: string[]) {
+  let text = '';
+  const output = { write: (chunk: string) => (text += chunk) };
+  const connect = () => Promise.reject(new Error('init needs no engine'));
+  const host = { stdout: output, stderr: output, signal: new AbortController().signal, directory, connect };
+  return { code: await rollcall(['init', ...words], host), text };
+}
+
+it('writes a file for a Dockerfile, and warns about a .env in the image', async () => {
+  await write('Dockerfile', 'FROM node\nCOPY . .\nEXPOSE 3000\n');
+  await write('.env', 'TOKEN=secret\n');
+  const { text } = await init('--host', 'deploy@example.com', '--route', 'example.com', '--https');
+  expect(text).toContain('Add the line .env to .dockerignore.');
+  expect(await read()).toBe(`name: myshop
+services:
+  web:
+    build: .
+    env_file: .env
+    x-rollcall:
+      route: example.com
+      port: 3000
+x-rollcall:
+  host: ssh://deploy@example.com
+  https: true
+`);
+});
+
+const BEFORE = `# The shop
+x-app: &app
+    build: .
+
+services:
+    web:
+        <<: *app
+        ports:
+        - "\${PORT:-80}:8000"   # public
+        depends_on: { migrate: { condition: service_completed_successfully } }
+
+    # Background tasks
+    jobs:
+        <<: *app
+        command: 'work'
+    migrate: *app
+    db:
+        container_name: db
+        image: postgres:17
+        ports: [5432]
+`;
+const AFTER = `# The shop
+name: myshop
+x-app: &app
+    build: .
+
+services:
+    web:
+        <<: *app
+        # ports:
+        # - "\${PORT:-80}:8000"   # public
+        depends_on: { migrate: { condition: service_completed_successfully } }
+        x-rollcall:
+            route: /
+            port: 8000
+
+    # Background tasks
+    jobs:
+        <<: *app
+        command: 'work'
+        x-rollcall:
+            port: none
+    migrate: *app
+    db:
+        # container_name: db
+        image: postgres:17
+        ports: [5432]
+`;
+
+it.each<[string, (text: string) => Buffer]>([
+  ['LF', (text) => Buffer.from(text)],
+  ['a BOM and CRLF', (text) => Buffer.from(`\uFEFF${text.replaceAll('\n', '\r\n')}`)],
+  ['UTF-16', (text) => Buffer.from(`\uFEFF${text}`, 'utf16le')],
+  ['no final line ending', (text) => Buffer.from(text.trimEnd())],
+])('completes a file with %s once, and keeps the rest of it', async (_, save) => {
+  await write('docker-compose.yml', save(BEFORE));
+  expect((await init()).text).toContain('Updated docker-compose.yml');
+  expect((await init()).text).toContain('docker-compose.yml needs no changes');
+  expect(await read('docker-compose.yml')).toBe(String(save(AFTER)));
+});
+
+it('changes only the given values of a completed file', async () => {
+  await write('compose.yaml', AFTER);
+  await init('--route', '*.example.com,example.com');
+  expect(await read()).toBe(AFTER.replace('route: /', 'route: "*.example.com, example.com"'));
+});
+
+it('keeps other services as reachable as they were', async () => {
+  await write(
+    'compose.yaml',
+    `services:
+  api: { build: api, ports: ['8081:80'] }
+  admin: { build: admin, ports: ['127.0.0.1:8082:80'] }
+  proxy: { image: nginx, ports: ['443:443', '80:80'] }
+  cache: { build: { dockerfile_inline: FROM redis }, ports: ['6379:6379'] }`,
+  );
+  expect((await init()).text).toContain('proxy no longer publishes 443');
+  const { services } = readData(await read()) as { services: Record<string, object> };
+  expect(services).toEqual({
+    api: { build: 'api', ports: [], 'x-rollcall': { route: 'tcp:8081', port: 80 } },
+    admin: { build: 'admin', ports: [], 'x-rollcall': { port: 80 } },
+    proxy: { image: 'nginx', ports: [], 'x-rollcall': { route: '/', port: 80 } },
+    cache: { build: { dockerfile_inline: 'FROM redis' }, ports: ['6379:6379'] },
+  });
+});
+
+it('does not let a worker inherit the route of the service that it is merged with', async () => {
+  await write(
+    'compose.yaml',
+    'services:\n  web: &web\n    build: .\n    ports: [80]\n  jobs:\n    <<: *web\n    ports: []\n    command: work\n',
+  );
+  await init();
+  const { services } = readData(await read()) as { services: Record<string, Record<string, unknown>> };
+  expect(services['jobs']?.['x-rollcall']).toEqual({ port: 'none' });
+});
+
+it.each([
+  ['services:\n  web: [', [], 'is not valid YAML'],
+  ['include: [other.yaml]', [], 'does not define services'],
+  ['services: { db: { image: mysql, ports: [3306] } }', [], 'Choose one with --service: db.'],
+  [BEFORE, ['--service', 'job'], 'did you mean'],
+  [BEFORE, ['--https'], '--https requires a route with a host name'],
+])('leaves %j untouched with %j', async (before, words, message) => {
+  await write('compose.yaml', before);
+  const { code, text } = await init(...words);
+  expect([code === 0, text]).toEqual([false, expect.stringContaining(message)]);
+  expect(await read()).toBe(before);
+});

@@ -1,0 +1,70 @@
+import { relative } from 'node:path';
+import { CliError } from '../model/errors.ts';
+import { NO_PORT } from '../model/service-variables.ts';
+import { asTyped } from '../output/text.ts';
+import { clusterOptions, routes, target } from './options/common-options.ts';
+import { onOrOff, single } from './options/options.ts';
+import { defineCommand } from './parser/command.ts';
+
+export const init = defineCommand({
+  usage: 'init',
+  summary: 'Create compose.yaml, or prepare an existing Compose file for Rollcall',
+  details: [
+    'Without a Compose file, the command writes one for the Dockerfile in the current directory.',
+    'In an existing file, it adds x-rollcall to the main service and to the other services with a `build`, and ' +
+      'comments out the keys that no longer apply, such as `ports`. Databases, jobs and other images remain ' +
+      'plain containers. The rest of the file is kept as it is. Run the command again to change a value.',
+  ],
+  options: {
+    host: single({
+      description: 'Server to deploy to',
+      placeholder: 'USER@HOST',
+      defaultText: 'the engine that `docker` uses',
+      allowed: 'USER@HOST, or an address such as ssh://deploy@example.com:2222',
+      read: (text) => {
+        const address = text.includes('://') ? text : `ssh://${text}`;
+        return /^(ssh|tcp|unix):\/\/\S+$/.test(address) && URL.canParse(address) ? address : undefined;
+      },
+    }),
+    https: onOrOff({ description: 'Serve all hosts over HTTPS, with automatic certificates' }),
+    service: target({
+      description: 'Main service, to which --route and --port apply',
+      defaultText: 'the one that publishes a web port',
+    }),
+    route: { ...routes, defaultText: '/' },
+    port: single({
+      description: `Port that the app listens on, or ${NO_PORT} for a worker`,
+      placeholder: 'PORT',
+      defaultText: "from `ports`, `expose` or the Dockerfile's EXPOSE",
+      allowed: `a port from 1 to 65535, or ${NO_PORT}`,
+      read: (text) =>
+        text === NO_PORT || (/^[1-9]\d*$/.test(text) && Number(text) <= 65_535) ? text : undefined,
+    }),
+    file: { ...clusterOptions.file, description: 'Compose file; only the first one is changed' },
+  },
+  examples: [
+    ['Deploy to the local engine', 'rollcall init'],
+    ['Deploy to a server, with HTTPS', 'rollcall init --host deploy@example.com --route example.com --https'],
+  ],
+  locks: false,
+  async run(values, host) {
+    const { directory = process.cwd(), stdout, progress } = host;
+    if (values.route && values.port === NO_PORT) {
+      throw new CliError(
+        'USAGE',
+        `--route cannot be used with --port ${NO_PORT}: a worker serves no requests`,
+      );
+    }
+    // The YAML library is slow to load, so it is imported on demand.
+    const { initAppFile } = await import('../deploy/init/init.ts');
+    const options = { ...values, files: values.file, route: values.route?.join(', ') };
+    const { path, isNew, changes, warnings } = await initAppFile(directory, options);
+    const file = relative(directory, path);
+    const headline =
+      changes.length === 0 ? `${file} needs no changes` : `${isNew ? 'Created' : 'Updated'} ${file}:`;
+    stdout.write([headline, ...changes.map((change) => `  ${change}`), ''].join('\n'));
+    for (const warning of warnings) progress.warn(warning);
+    const deploy = ['rollcall deploy', ...values.file.map((each) => `-f ${each}`)].join(' ');
+    stdout.write(asTyped(`Next, review ${file} and run \`${deploy}\`.\n`));
+  },
+});

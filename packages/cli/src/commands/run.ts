@@ -1,0 +1,33 @@
+import { requireCluster } from '../cluster/lookup.ts';
+import { findRunTemplate } from '../cluster/targets.ts';
+import { attachOptions, runAttached } from './attach.ts';
+import { openCluster } from './open-cluster.ts';
+import { clusterOptions, target } from './options/common-options.ts';
+import { required } from './options/options.ts';
+import { defineCommand } from './parser/command.ts';
+
+export const run = defineCommand({
+  usage: 'run <service>',
+  summary: 'Run a command in a one-off container of a service',
+  details: [
+    "The container has the service's image, environment, secrets, volumes and networks. It takes no traffic, " +
+      "and is removed when the command exits. The command is passed to the image's ENTRYPOINT, as with " +
+      '`docker compose run`, and its exit code becomes that of `rollcall`.',
+  ],
+  options: {
+    service: required(target({ description: 'Name of a service' })),
+    ...attachOptions,
+    ...clusterOptions,
+  },
+  examples: [
+    ['Open a console', 'rollcall run web -- python manage.py shell'],
+    ['Run a task with an extra variable', 'rollcall run web -e DRY_RUN=1 -- bin/cleanup'],
+  ],
+  locks: false,
+  async run(values, host) {
+    const orchestrator = await openCluster(values, host);
+    const found = await requireCluster(await orchestrator.read());
+    const template = findRunTemplate(found, values.service);
+    await runAttached(values, host, (options) => orchestrator.run(template, options, found));
+  },
+});

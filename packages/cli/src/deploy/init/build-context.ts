@@ -1,0 +1,56 @@
+import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { join, posix, resolve } from 'node:path';
+import { decodeText } from '@rollcall/templating/files';
+import type { Build } from './compose-services.ts';
+import { type DockerfileFacts, parseDockerfile } from './dockerfile.ts';
+
+const ENV_FILE = '.env';
+
+export interface BuildFacts extends DockerfileFacts {
+  /** The path of a `.env` file that the build would copy into the image. */
+  readonly leakedEnvFile: string | undefined;
+}
+
+/** Returns undefined if the Dockerfile cannot be read, as for a remote context. Compose reports that when it builds. */
+export async function readBuild(build: Build, directory: string): Promise<BuildFacts | undefined> {
+  const context = resolve(directory, build.context);
+  const dockerfile = resolve(context, build.dockerfile);
+  const text = build.dockerfile_inline ?? (await readIfPossible(dockerfile));
+  if (text === undefined) return undefined;
+  const facts = parseDockerfile(text, build.target);
+  const ignored =
+    (await readIfPossible(`${dockerfile}.dockerignore`)) ??
+    (await readIfPossible(join(context, '.dockerignore')));
+  const envFile = join(context, ENV_FILE);
+  const isLeaked = existsSync(envFile) && copiesEnvFile(facts.sources, ignored ?? '');
+  return { ...facts, leakedEnvFile: isLeaked ? envFile : undefined };
+}
+
+/** In a .dockerignore, the last matching line decides: https://docs.docker.com/build/concepts/context/ */
+export function copiesEnvFile(sources: readonly string[], dockerignore: string): boolean {
+  const lines = dockerignore.split('\n').map((line) => line.trim());
+  const decisive = lines.findLast((line) => matchesEnvFile(line.replace(/^!/, '')));
+  const isIgnored = decisive !== undefined && !decisive.startsWith('!');
+  return !isIgnored && sources.some((source) => clean(source) === '' || matchesEnvFile(source));
+}
+
+function matchesEnvFile(pattern: string): boolean {
+  const expression = clean(pattern)
+    .replace(/^(\*\*\/)+/, '')
+    .replace(/[^\w*?]/g, '\\$&')
+    .replaceAll('?', '.')
+    .replace(/\*+/g, '.*');
+  return new RegExp(`^${expression}$`).test(ENV_FILE);
+}
+
+/** Returns a path relative to the context; empty for the context itself. */
+function clean(path: string): string {
+  return posix.resolve('/', path).slice(1);
+}
+
+async function readIfPossible(path: string): Promise<string | undefined> {
+  return await readFile(path)
+    .then((bytes) => decodeText(bytes, path))
+    .catch(() => undefined);
+}

@@ -1,0 +1,69 @@
+/** Reads services from the text of one Compose file. Variables are not filled in, so that `init` can keep them. */
+import * as v from 'valibot';
+
+const scalar = v.pipe(v.union([v.string(), v.number()]), v.transform(String));
+
+const buildOptions = v.object({
+  context: v.optional(v.string(), '.'),
+  dockerfile: v.optional(v.string(), 'Dockerfile'),
+  dockerfile_inline: v.optional(v.string()),
+  target: v.optional(v.string()),
+});
+export type Build = v.InferOutput<typeof buildOptions>;
+
+const longPort = v.object({
+  target: scalar,
+  published: v.optional(scalar),
+  host_ip: v.optional(v.string()),
+  protocol: v.optional(v.string()),
+});
+export type PortMapping = v.InferOutput<typeof longPort>;
+
+/** `[[ADDRESS:]PUBLISHED:]TARGET[/PROTOCOL]`. Colons in `${PORT:-80}` and `[::1]` do not separate. */
+export function parsePortMapping(text: string): PortMapping {
+  const [mapping = '', protocol] = text.split('/');
+  const parts = mapping.split(/:(?![^{[]*[}\]])/);
+  const [target = '', published, address] = parts.reverse();
+  return { target, published: published || undefined, host_ip: address, protocol };
+}
+
+/** A key with a value that Compose rejects reads as absent. Compose reports it at the deploy. */
+function lenient<Schema extends v.GenericSchema>(schema: Schema) {
+  return v.fallback(v.optional(schema), undefined);
+}
+
+const service = v.looseObject({
+  image: lenient(v.string()),
+  build: lenient(
+    v.union([
+      v.pipe(
+        v.string(),
+        v.transform((context) => v.parse(buildOptions, { context })),
+      ),
+      buildOptions,
+    ]),
+  ),
+  ports: lenient(v.array(v.union([v.pipe(scalar, v.transform(parsePortMapping)), longPort]))),
+  expose: lenient(v.array(v.pipe(scalar, v.transform(parsePortMapping)))),
+  depends_on: lenient(
+    v.union([
+      v.pipe(
+        v.array(v.string()),
+        v.transform((names) => Object.fromEntries(names.map((name) => [name, { condition: undefined }]))),
+      ),
+      v.record(v.string(), v.object({ condition: v.optional(v.string()) })),
+    ]),
+  ),
+  profiles: lenient(v.array(v.string())),
+  'x-rollcall': lenient(v.looseObject({ route: lenient(v.string()) })),
+});
+export type ComposeService = v.InferOutput<typeof service>;
+
+const composeFile = v.looseObject({ services: v.record(v.string(), service) });
+export type ComposeContent = v.InferOutput<typeof composeFile>;
+
+/** @returns undefined if the data has no map of services */
+export function parseComposeContent(data: unknown): ComposeContent | undefined {
+  const parsed = v.safeParse(composeFile, data);
+  return parsed.success ? parsed.output : undefined;
+}

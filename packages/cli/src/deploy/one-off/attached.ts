@@ -1,0 +1,63 @@
+/** Commands whose streams are attached to this process: `rollcall run` and `rollcall exec`. */
+import { randomBytes } from 'node:crypto';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { hasExited, parseHolder, thisProcess } from '../../cluster/holder.ts';
+import type { Engine } from '../../engine/engine.ts';
+import type { AttachedProcess, ExecOptions } from '../../engine/processes.ts';
+import type { Environment, FoundContainer } from '../../model/container.ts';
+import type { EngineContainer } from '../../model/engine-container.ts';
+import type { TemplateContainer } from '../../model/nodes.ts';
+import { HOLDER_LABEL, oneOffContainers, TERMINAL_LABEL } from '../../model/one-off.ts';
+import type { DeployContext } from '../context.ts';
+import { createOneOff } from './create.ts';
+
+/** Starts a command in a one-off copy of a container. The engine removes the copy when the command exits. */
+export async function startOneOff(
+  { service, role, spec, imageId }: TemplateContainer,
+  { command, env, user, hasTerminal }: ExecOptions,
+  context: DeployContext,
+): Promise<AttachedProcess> {
+  const { engine } = context;
+  for (const { id } of abandonedContainers(context)) await engine.remove(id);
+  const container = {
+    node: `${service}-run-${randomBytes(4).toString('hex')}`,
+    role,
+    spec: { ...spec, env: { ...spec.env, ...env }, ...(user !== undefined && { user }) },
+    imageId,
+    oneOff: { command, attachment: { hasTerminal, holder: JSON.stringify(thisProcess('run')) } },
+  };
+  const id = await createOneOff(container, context);
+  try {
+    return await engine.processes.start(id, hasTerminal);
+  } catch (error) {
+    await engine.remove(id);
+    throw error;
+  }
+}
+
+/**
+ * Selects the containers of killed `rollcall run` commands that would never exit. A running command without a terminal
+ * has lost its stdin, and is left to finish.
+ */
+function abandonedContainers({ name, all }: Cluster): EngineContainer[] {
+  return oneOffContainers(name, all).filter(({ labels, state }) => {
+    const holder = parseHolder(labels[HOLDER_LABEL]);
+    return holder && hasExited(holder) && (TERMINAL_LABEL in labels || state !== 'running');
+  });
+}
+
+/** Starts a command in a running container. For a sidecar, that is the container of its app. */
+export async function startExec(
+  { id, spec, role }: FoundContainer,
+  options: ExecOptions,
+  engine: Engine,
+): Promise<AttachedProcess> {
+  const target = spec?.app?.name ?? id;
+  const port = role === 'backend' ? appPort((await engine.creation(target))?.env ?? {}) : {};
+  return await engine.processes.exec(target, { ...options, env: { ...port, ...options.env } });
+}
+
+/** A node adds PORT to its app's environment only: see images/runtime/build/in-container.c. */
+function appPort({ PORT, ROLLCALL_PORT = '' }: Environment): Environment {
+  return PORT === undefined && /^\d+$/.test(ROLLCALL_PORT) ? { PORT: ROLLCALL_PORT } : {};
+}

@@ -1,0 +1,38 @@
+import type { Writable } from 'node:stream';
+import type { Frame } from '@rollcall/docker';
+import type { Environment } from '../model/container.ts';
+
+export interface TerminalSize {
+  readonly rows: number;
+  readonly columns: number;
+}
+
+/** A command that runs in a container while this process holds its streams. */
+export interface AttachedProcess {
+  /** Ending it closes the command's stdin. Input that the command no longer reads is discarded. */
+  readonly stdin: Writable;
+  /** With a terminal, all output is on stdout. */
+  readonly output: AsyncIterable<Frame>;
+  /** Waits for the command to exit. */
+  exitCode(): Promise<number>;
+  resize(size: TerminalSize): Promise<void>;
+  /** @returns false if the signal cannot be delivered in this container */
+  kill(signal: NodeJS.Signals): Promise<boolean>;
+}
+
+export interface ExecOptions {
+  readonly command: readonly string[];
+  /** In addition to the container's variables. */
+  readonly env: Environment;
+  /** The default is the container's user. */
+  readonly user: string | undefined;
+  readonly hasTerminal: boolean;
+}
+
+/** Starts commands with attached streams. The methods throw as those of `Engine` do. */
+export interface Processes {
+  /** Starts a one-off container that was created with an attachment. */
+  start(id: string, hasTerminal: boolean): Promise<AttachedProcess>;
+  /** Starts a command in a running container, without a shell. */
+  exec(id: string, options: ExecOptions): Promise<AttachedProcess>;
+}
