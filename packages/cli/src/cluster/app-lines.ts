@@ -24,6 +24,7 @@ export async function nodesWithApp(
   engine: Engine,
 ): Promise<NodeWithApp[]> {
   const found = containers.map(async (container): Promise<NodeWithApp[]> => {
+    if (container.role === 'plain') return [{ container, form: 'plain' }];
     const has = async (file: string) =>
       (await engine.readBytes(container.id, `${APP_SERVICE}/${file}`)) !== undefined;
     if (!(await has('run'))) return [];

@@ -1,13 +1,13 @@
 import type { Engine } from '../engine/engine.ts';
 import type { FoundContainer } from '../model/container.ts';
 import type { EngineContainer } from '../model/engine-container.ts';
-import { clusterContainers } from '../model/labels.ts';
+import { clusterContainers, plainContainers } from '../model/labels.ts';
 
 /** A snapshot of a cluster on an engine. */
 export interface Cluster {
   readonly name: string;
   readonly engine: Engine;
-  /** The containers of the cluster. */
+  /** The nodes of the cluster. */
   readonly containers: readonly FoundContainer[];
   /** All containers on the engine. */
   readonly all: readonly EngineContainer[];
@@ -17,4 +17,9 @@ export interface Cluster {
 export async function readCluster({ name, engine }: Pick<Cluster, 'name' | 'engine'>): Promise<Cluster> {
   const all = await engine.containers();
   return { name, engine, containers: clusterContainers(name, all), all };
+}
+
+/** The nodes of a cluster, followed by its plain containers. */
+export function allContainers(cluster: Pick<Cluster, 'name' | 'containers' | 'all'>): FoundContainer[] {
+  return [...cluster.containers, ...plainContainers(cluster)];
 }

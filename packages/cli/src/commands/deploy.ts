@@ -1,25 +1,31 @@
 import { findTemplate, requireBalancer, requireCluster } from '../cluster/lookup.ts';
+import { Project } from '../deploy/app/file/project.ts';
 import { deployComposed } from '../deploy/compose/deploy.ts';
+import { applyAsRelease } from '../deploy/releases/apply.ts';
 import { nodeImage } from '../images/wrap/node-image.ts';
 import { type FoundContainer, isLive } from '../model/container.ts';
 import { counted } from '../model/counted.ts';
 import { CliError } from '../model/errors.ts';
 import { currentPrefix, groupBySlot, serviceNodes } from '../model/nodes.ts';
 import { DEFAULT_SERVICE } from '../model/service-variables.ts';
+import { deployFile } from './deploy-file.ts';
 import { openCluster } from './open-cluster.ts';
 import {
   batchSize,
   clusterOptions,
+  dryRun,
   image,
   renewAnonVolumes,
   rolloutOptions,
   serviceName,
 } from './options/common-options.ts';
 import { flag, group, list, single, type ValuesOf } from './options/options.ts';
-import { defineCommand } from './parser/command.ts';
+import { type CommandHost, defineCommand } from './parser/command.ts';
 
 const options = {
-  image: image({ description: 'Image to deploy; with --compose, a service to deploy' }),
+  image: image({
+    description: 'Image to deploy instead of the Compose file; with --compose, a service to deploy',
+  }),
   services: list(
     single({
       description: 'With --compose, more services to deploy',
@@ -29,39 +35,39 @@ const options = {
   ),
   ...group('Rollout options', {
     ...rolloutOptions,
-    'at-a-time': batchSize({ defaultText: '1, or all with --compose' }),
+    'at-a-time': batchSize({ defaultText: 'all, or 1 with an IMAGE' }),
     'renew-anon-volumes': renewAnonVolumes,
   }),
-  ...group('Compose options', {
-    compose: flag({ description: 'Deploy the changes in a Compose file' }),
-  }),
-  service: serviceName({ description: 'Service to deploy', defaultText: DEFAULT_SERVICE }),
+  'dry-run': dryRun,
+  compose: flag({ description: 'Deploy to a project that `docker compose up` has started' }),
+  service: serviceName({ description: 'Service that IMAGE is for', defaultText: DEFAULT_SERVICE }),
   ...clusterOptions,
 };
 
 export const deploy = defineCommand({
   usage: 'deploy [image] [services..]',
-  summary: 'Deploy a new image with zero downtime',
+  summary: 'Deploy the app in compose.yaml, or an image, with zero downtime',
   details: [
+    'Without an IMAGE, the command reads the Compose file, builds its images, prints a plan, ships the images to ' +
+      'the host in x-rollcall, runs before-deploy, and changes the services in depends_on order. If a service ' +
+      'fails, all of them return to the current release.',
     'New nodes start first, under new names. Once they have stayed healthy for --watch seconds, the old nodes' +
       ' are drained and removed. A node with an exclusive writable volume stops before its successor starts, ' +
       'and the balancers hold its requests in the meantime.',
     'The deploy is rolled back if a new node crashes, does not become ready, or returns significantly more ' +
       '5xx responses than the old nodes.',
-    'With --compose, the command replaces the containers that differ from the Compose file, for the given ' +
+    'With --compose, Compose keeps managing the containers. The command replaces those that differ from the file, for the given ' +
       'services or for all services with an app. Jobs under depends_on run first. The number of containers ' +
       'stays the same.',
   ],
   options,
   examples: [
-    ['Deploy a new version, or roll back to an old one', 'rollcall deploy my-app:2'],
+    ['Deploy compose.yaml', 'rollcall deploy'],
+    ['Show what would change on staging', 'rollcall deploy -f compose.yaml -f staging.yaml --dry-run'],
+    ['Deploy an image', 'rollcall deploy my-app:2'],
     ['Replace three nodes at a time', 'rollcall deploy my-app:2 --at-a-time 3'],
     ['Deploy another service', 'rollcall deploy my-shop:2 --service shop'],
-    ['Deploy the changes in compose.yaml', 'rollcall deploy --compose'],
-    [
-      'Deploy one service from several Compose files',
-      'rollcall deploy --compose -f compose.yaml -f prod.yaml shop',
-    ],
+    ['Deploy one service of a project that Compose manages', 'rollcall deploy --compose shop'],
   ],
   locks: true,
   async run(values, host) {
@@ -73,7 +79,7 @@ export const deploy = defineCommand({
       return;
     }
     const { service = DEFAULT_SERVICE, 'at-a-time': atATime = 1 } = values;
-    if (imageName === undefined) throw new CliError('USAGE', 'IMAGE is missing');
+    if (imageName === undefined) return await deployFile(await requireProject(values, host), values, host);
     const orchestrator = await openCluster(values, host);
     const found = await requireCluster(await orchestrator.read());
     requireBalancer(found);
@@ -90,12 +96,33 @@ export const deploy = defineCommand({
       atATime,
       order,
     };
-    const isChanged = await orchestrator.apply({ services: [desired] }, found, limits);
+    const isChanged = await applyAsRelease(
+      { services: [desired] },
+      found,
+      orchestrator,
+      limits,
+      host.progress,
+    );
     const nodes = counted(count, `${service} node`);
     const verb = `${isChanged ? 'now' : 'already'} run${count === 1 ? 's' : ''}`;
     host.stdout.write(`${nodes} ${verb} ${imageName}\n`);
   },
 });
+
+/** @throws CliError `USAGE` if there is no app file */
+async function requireProject(
+  { file, service }: ValuesOf<typeof options>,
+  host: CommandHost,
+): Promise<Project> {
+  const project = service === undefined ? await Project.find(file, host) : undefined;
+  if (project) return project;
+  throw new CliError('USAGE', 'IMAGE is missing', {
+    advice:
+      service === undefined
+        ? 'To deploy without one, you need a Compose file with x-rollcall. `rollcall init` writes it.'
+        : [],
+  });
+}
 
 /** Counts a service's nodes, excluding those that the user has stopped. */
 function activeSlots(nodes: readonly FoundContainer[]): number {
@@ -107,7 +134,7 @@ function activeSlots(nodes: readonly FoundContainer[]): number {
 
 /** @throws CliError `USAGE` for options that do not apply with, or without, --compose */
 function rejectConflictingOptions(values: ValuesOf<typeof options>): void {
-  const { compose, services = [], file, service, 'at-a-time': atATime } = values;
+  const { compose, services = [], service, 'at-a-time': atATime } = values;
   const [extra] = services;
   if (compose && service !== undefined) {
     throw new CliError('USAGE', `--service cannot be used with --compose; write \`--compose ${service}\``);
@@ -118,7 +145,9 @@ function rejectConflictingOptions(values: ValuesOf<typeof options>): void {
       '--at-a-time cannot be used with --compose, which replaces all nodes at once',
     );
   }
-  if (!compose && file.length > 0) throw new CliError('USAGE', '--file requires --compose');
+  if (values['dry-run'] && (compose || values.image !== undefined)) {
+    throw new CliError('USAGE', `--dry-run cannot be used with ${compose ? '--compose' : 'an IMAGE'}`);
+  }
   if (!compose && extra !== undefined) {
     throw new CliError('USAGE', `\`deploy\` does not take "${extra}"; did you mean --service ${extra}?`);
   }

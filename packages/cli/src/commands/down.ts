@@ -1,34 +1,30 @@
-import { type Cluster, readCluster } from '../cluster/cluster.ts';
+import { allContainers, type Cluster, readCluster } from '../cluster/cluster.ts';
 import { rejectComposeCluster } from '../cluster/compose-guard.ts';
 import { otherClusters } from '../cluster/lookup.ts';
 import { readOverview } from '../cluster/overview/overview.ts';
-import { createContext } from '../deploy/context.ts';
 import { removeOneOffs } from '../deploy/one-off/remove.ts';
-import { forgetService } from '../deploy/reconcile/forget-service.ts';
-import { remove } from '../deploy/reconcile/lifecycle.ts';
+import type { Orchestrator } from '../deploy/orchestrator.ts';
 import { disconnectApps } from '../deploy/reconcile/sidecars.ts';
+import { History } from '../deploy/releases/history.ts';
 import { type KeptVolume, keptVolumesText, unusedVolumes } from '../deploy/volumes/unused.ts';
 import { certificatesVolume } from '../engine/create-options.ts';
 import type { Engine, EngineNetwork } from '../engine/engine.ts';
 import { didYouMean } from '../model/closest.ts';
 import { isLive } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
-import { CLUSTER_LABEL } from '../model/labels.ts';
+import { CLUSTER_LABEL, plainContainers } from '../model/labels.ts';
 import { ipv6NetworkName } from '../model/networks.ts';
 import { openCluster } from './open-cluster.ts';
 import { clusterOptions, serviceName } from './options/common-options.ts';
 import { flag } from './options/options.ts';
 import { type CommandHost, defineCommand } from './parser/command.ts';
 
-/** Balancers remember a killed node, and therefore its service, for about 30 s. */
-const FORGET_TIMEOUT_SECONDS = 90;
-
 export const down = defineCommand({
   usage: 'down',
   summary: 'Stop and remove a cluster or a service',
   details: [
     'Only the containers and networks that Rollcall created are removed. Containers added with `rollcall add`' +
-      ' keep running, your images are kept, and so are volumes unless you pass --volumes.',
+      ' keep running, your images are kept, and so are volumes unless you pass --volumes. The release history is deleted.',
     'With --service, the command drains and removes the nodes of that service and releases its routes. To ' +
       'keep the routes, use `rollcall scale 0 --service NAME` instead.',
   ],
@@ -45,17 +41,18 @@ export const down = defineCommand({
   locks: true,
   async run(values, host) {
     const { service, volumes } = values;
-    const found = await (await openCluster(values, host)).read();
+    const orchestrator = await openCluster(values, host);
+    const found = await orchestrator.read();
     await rejectComposeCluster(found);
-    const { name, engine, containers } = found;
+    const { name, engine } = found;
     const networks = await ownNetworks(engine, name);
-    if (containers.length === 0 && networks.length === 0) {
+    if (allContainers(found).length === 0 && networks.length === 0) {
       host.stderr.write([`there is no cluster "${name}"`, ...otherClusters(found), ''].join('\n'));
       return;
     }
     try {
       if (service === undefined) await removeCluster(found, networks, host);
-      else await removeService(service, found, host);
+      else await removeService(service, found, orchestrator, host);
     } finally {
       // This also runs after a failure, because the next run cannot find the volumes of removed containers.
       await settleVolumes(found, volumes, host);
@@ -72,6 +69,7 @@ async function removeCluster(
   await removeOneOffs(found, host);
   await stopAll(found, host);
   await disconnectApps(containers, found);
+  await History.discard(found);
   for (const network of networks) await removeNetwork(engine, network);
   host.stdout.write(`${name} is down\n`);
 }
@@ -79,9 +77,11 @@ async function removeCluster(
 /** Lists or deletes the volumes of the removed containers. */
 async function settleVolumes(found: Cluster, shouldDelete: boolean, { stdout }: CommandHost): Promise<void> {
   const kept: KeptVolume[] = [];
-  for (const volume of unusedVolumes(found.containers, (await readCluster(found)).containers)) {
+  const before = allContainers(found);
+  const external = before.flatMap(({ spec }) => spec?.extras?.externalVolumes ?? []);
+  for (const volume of unusedVolumes(before, allContainers(await readCluster(found)))) {
     const { source } = volume;
-    if (shouldDelete) {
+    if (shouldDelete && !external.includes(source)) {
       const isGone = await found.engine.removeVolume(source);
       stdout.write(
         isGone ? `deleted the volume ${source}\n` : `kept the volume ${source}: another container uses it\n`,
@@ -96,16 +96,19 @@ async function settleVolumes(found: Cluster, shouldDelete: boolean, { stdout }: 
   stdout.write(keptVolumesText(kept));
 }
 
-async function removeService(service: string, found: Cluster, host: CommandHost): Promise<void> {
+async function removeService(
+  service: string,
+  found: Cluster,
+  orchestrator: Orchestrator,
+  host: CommandHost,
+): Promise<void> {
   const { name, containers } = found;
-  const services = (await readOverview(found)).services.map((each) => each.service);
-  const own = containers.filter((each) => each.service === service);
-  const context = await createContext(found, host, { 'ready-limit': FORGET_TIMEOUT_SECONDS });
-  await Promise.all(own.map((each) => remove(each, 'service removed', context)));
-  await disconnectApps(own, found);
-  context.progress.waiting(`the balancers to release the routes of ${service}`);
-  await forgetService(service, context);
-  context.progress.end();
+  const plain = plainContainers(found).flatMap((each) => each.service ?? []);
+  const services = [...(await readOverview(found)).services.map((each) => each.service), ...plain];
+  await orchestrator.removeService(
+    { service, role: plain.includes(service) ? 'plain' : 'backend' },
+    'service removed',
+  );
   for (const { node } of containers.filter((each) => each.role === 'balancer' && !isLive(each))) {
     host.progress.warn(
       `${node} is not running and may keep the routes of ${service}. Run this again once it is up.`,
@@ -124,10 +127,11 @@ async function ownNetworks(engine: Engine, cluster: string): Promise<EngineNetwo
   return found.flatMap((network) => (network?.labels[CLUSTER_LABEL] === cluster ? [network] : []));
 }
 
-/** Balancers stop first, so that requests in flight complete while the nodes still respond. */
-async function stopAll({ containers, engine }: Cluster, { progress }: CommandHost): Promise<void> {
-  for (const role of ['balancer', 'backend']) {
-    const members = containers.filter((each) => each.role === role);
+/** Balancers stop first, so that requests in flight complete while the nodes still respond. Databases stop last. */
+async function stopAll(found: Cluster, { progress }: CommandHost): Promise<void> {
+  const { engine } = found;
+  for (const role of ['balancer', 'backend', 'plain']) {
+    const members = allContainers(found).filter((each) => each.role === role);
     if (members.length > 0) progress.waiting(`${members.map(({ node }) => node).join(', ')} to stop`);
     await Promise.all(
       members.map(async ({ id, node }) => {

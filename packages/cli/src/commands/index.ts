@@ -9,9 +9,11 @@ import { logs } from './logs.ts';
 import { maintenance } from './maintenance.ts';
 import { type Command, commandName } from './parser/command.ts';
 import { ps } from './ps.ts';
+import { releases } from './releases.ts';
 import { remove } from './remove.ts';
 import { render } from './render.ts';
 import { restart } from './restart.ts';
+import { rollback } from './rollback.ts';
 import { run } from './run.ts';
 import { scale } from './scale.ts';
 import { up } from './up.ts';
@@ -21,7 +23,7 @@ import { wrap } from './wrap.ts';
 
 /** The commands in the order of the help. The parser adds `completion`. */
 export const commandGroups: Readonly<Record<string, readonly Command[]>> = {
-  'Everyday commands': [up, deploy, ps, logs, scale, why, down],
+  'Everyday commands': [deploy, up, ps, logs, releases, rollback, scale, why, down],
   'Container commands': [run, exec, restart],
   'Traffic commands': [drain, maintenance, add, remove],
   'Setup commands': [init, upgrade, wrap, images, render],

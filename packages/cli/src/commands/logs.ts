@@ -1,6 +1,6 @@
 import { appLinesSoFar, newAppLines, nodesWithApp } from '../cluster/app-lines.ts';
-import type { Cluster } from '../cluster/cluster.ts';
-import { findNode } from '../cluster/lookup.ts';
+import { allContainers, type Cluster } from '../cluster/cluster.ts';
+import { findNode, nodeNamed } from '../cluster/lookup.ts';
 import { requireAnyNodes } from '../cluster/unmanaged.ts';
 import type { Orchestrator } from '../deploy/orchestrator.ts';
 import type { Host } from '../host.ts';
@@ -17,7 +17,7 @@ const DEFAULT_TAIL = 100;
 const COLORS: readonly Color[] = ['cyan', 'green', 'magenta', 'yellow', 'blue'];
 
 const options = {
-  node,
+  node: { ...node, description: 'Name of a node or a service, as shown by `rollcall ps`' },
   follow: flag({ description: 'Follow the logs until you press Ctrl-C', alias: 'f' }),
   tail: single<number | 'all', number>({
     description: 'Number of lines to show for each node, or all',
@@ -35,7 +35,7 @@ const options = {
 
 export const logs = defineCommand({
   usage: 'logs [node]',
-  summary: 'Show the logs of one node or of all nodes',
+  summary: 'Show the logs of a node, a service or the whole cluster',
   details: [
     "Lines of several nodes are merged by time and prefixed with the node name. Rollcall's own lines are " +
       "JSON, and those of other s6 services start with the service name. Use --app to see only your app's " +
@@ -52,11 +52,19 @@ export const logs = defineCommand({
   async run(values, host) {
     const orchestrator = await openCluster(values, host);
     const found = await requireAnyNodes(await orchestrator.read());
-    const containers = values.node === undefined ? found.containers : [findNode(found, values.node)];
+    const containers =
+      values.node === undefined ? allContainers(found) : selectContainers(found, values.node);
     if (values.app) await showApps(found, containers, values, host);
     else await (values.follow ? follow : show)(orchestrator, containers, values, host);
   },
 });
+
+/** A node comes before a service with the same name. @throws CliError `NODE_UNKNOWN` */
+function selectContainers(cluster: Cluster, name: string): FoundContainer[] {
+  const containers = allContainers(cluster);
+  const ofService = nodeNamed(containers, name) ? [] : containers.filter(({ service }) => service === name);
+  return ofService.length > 0 ? ofService : [findNode({ ...cluster, containers }, name)];
+}
 
 type Values = ValuesOf<typeof options>;
 

@@ -15,13 +15,19 @@ export async function openCluster(
   { cluster, file }: ValuesOf<typeof clusterOptions>,
   host: CommandHost,
 ): Promise<Orchestrator> {
-  const location = await locateCluster({ cluster, files: file }, host);
+  return await openClusterAt(await locateCluster({ cluster, files: file }, host), host);
+}
+
+export async function openClusterAt(location: ClusterLocation, host: CommandHost): Promise<Orchestrator> {
   const engine = await connectToCluster(location, host);
   await host.lock(engine, location.name);
   return new SingleHostOrchestrator(engine, location.name, host);
 }
 
-export async function connectToCluster({ host: address }: ClusterLocation, host: Host): Promise<Engine> {
+export async function connectToCluster(
+  { host: address }: Pick<ClusterLocation, 'host'>,
+  host: Host,
+): Promise<Engine> {
   if (address === undefined) return await host.connect();
   // The Docker client is slow to load, so it is imported on demand.
   const { connectTo } = await import('../engine/connect.ts');

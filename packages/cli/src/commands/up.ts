@@ -1,21 +1,24 @@
 import { clientAddressWarnings } from '../cluster/client-addresses.ts';
 import { rejectComposeCluster } from '../cluster/compose-guard.ts';
 import { givenSecrets } from '../cluster/secrets.ts';
+import { locateCluster } from '../deploy/app/locate.ts';
 import { desiredBalancers } from '../deploy/desired/balancers.ts';
 import { givenVariables } from '../deploy/desired/env-file.ts';
 import { requireFreeRoute } from '../deploy/desired/free-route.ts';
 import { affectedServices, DEFAULT_NODES, desiredNodes } from '../deploy/desired/nodes.ts';
 import { withSettings } from '../deploy/desired/service-settings.ts';
 import type { DesiredNodes } from '../deploy/reconcile/plan-nodes.ts';
+import { applyAsRelease } from '../deploy/releases/apply.ts';
 import { isDatabase, readStorage } from '../deploy/volumes/stateful.ts';
 import { nodeImage } from '../images/wrap/node-image.ts';
 import { counted } from '../model/counted.ts';
+import { CliError } from '../model/errors.ts';
 import { serviceFlag } from '../model/flags.ts';
 import { serviceNodes } from '../model/nodes.ts';
 import { DEFAULT_SERVICE } from '../model/service-variables.ts';
 import { resultText } from '../output/result-text.ts';
 import { createPaint } from '../output/text.ts';
-import { openCluster } from './open-cluster.ts';
+import { openClusterAt } from './open-cluster.ts';
 import { balancerOptions, portOptions } from './options/balancer-options.ts';
 import {
   clusterOptions,
@@ -99,8 +102,14 @@ export const up = defineCommand({
   ],
   locks: true,
   async run(values, host) {
-    const orchestrator = await openCluster(values, host);
+    const location = await locateCluster({ cluster: values.cluster, files: values.file }, host);
+    const orchestrator = await openClusterAt(location, host);
     const found = await orchestrator.read();
+    if (location.isFromFile && values.cluster === undefined && found.containers.length === 0) {
+      throw new CliError('USAGE', `a Compose file describes the cluster "${found.name}"`, {
+        advice: 'Start it with `rollcall deploy`. To start another cluster, name it with --cluster.',
+      });
+    }
     await rejectComposeCluster(found);
     const { name, engine, containers } = found;
     const { nodes: count, image: imageName, 'env-rm': unset, route: routed, prefix } = values;
@@ -141,7 +150,13 @@ export const up = defineCommand({
     const balancers = await desiredBalancers(values, routed ?? [], found, host);
 
     const applyOptions = { ...values, secrets: secrets?.texts, waitForAll: true };
-    const isChanged = await orchestrator.apply({ balancers, services }, found, applyOptions);
+    const isChanged = await applyAsRelease(
+      { balancers, services },
+      found,
+      orchestrator,
+      applyOptions,
+      host.progress,
+    );
 
     const overview = await orchestrator.status();
     const counts = [

@@ -6,6 +6,7 @@ import type { AttachedProcess, ExecOptions } from '../engine/processes.ts';
 import type { FoundContainer } from '../model/container.ts';
 import type { TemplateContainer } from '../model/nodes.ts';
 import type { RolloutOptions } from './context.ts';
+import type { ServiceKey } from './converge/target.ts';
 import type { DrainResult } from './drain.ts';
 import type { Job } from './one-off/job.ts';
 import type { DesiredCluster } from './reconcile/plan.ts';
@@ -31,7 +32,7 @@ export interface Orchestrator {
    * Changes the cluster to the desired state, and rolls a failed replacement back. It is idempotent.
    *
    * @param current the state from which `desired` was derived
-   * @returns whether anything had to change
+   * @returns whether any node had to change
    */
   apply(desired: DesiredCluster, current: Cluster, options: ApplyOptions): Promise<boolean>;
   /**
@@ -47,6 +48,8 @@ export interface Orchestrator {
   exec(container: FoundContainer, options: ExecOptions): Promise<AttachedProcess>;
   /** Restarts containers with their images and specs, and rolls a failed replacement back. */
   restart(targets: readonly FoundContainer[], current: Cluster, options: RestartOptions): Promise<void>;
+  /** Drains and removes the containers of a service, and releases its routes. Its volumes are kept. */
+  removeService(service: ServiceKey, why: string): Promise<void>;
   /** Reports all nodes, including unmanaged ones, and how the balancers see them. */
   status(): Promise<Overview>;
   /** Takes a node out of rotation and waits for its requests in flight. */

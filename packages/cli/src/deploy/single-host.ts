@@ -7,19 +7,23 @@ import type { AttachedProcess, ExecOptions } from '../engine/processes.ts';
 import type { FoundContainer } from '../model/container.ts';
 import type { TemplateContainer } from '../model/nodes.ts';
 import { createContext, type DeployContext, type RolloutOptions } from './context.ts';
+import type { ServiceKey } from './converge/target.ts';
 import { type DrainResult, untilDrained } from './drain.ts';
 import { startExec, startOneOff } from './one-off/attached.ts';
 import { type Job, runJob } from './one-off/job.ts';
 import type { ApplyOptions, Orchestrator, RestartOptions } from './orchestrator.ts';
+import { reconcilePlain } from './plain/reconcile.ts';
 import { untilAllReady, untilReady } from './readiness/wait.ts';
+import { all } from './reconcile/lifecycle.ts';
 import type { DesiredCluster } from './reconcile/plan.ts';
 import { reconcile } from './reconcile/reconcile.ts';
 import { startedBy } from './reconcile/steps.ts';
+import { removeService } from './remove-service.ts';
 import { restart } from './restart/restart.ts';
 
 type Session = Pick<DeployContext, 'progress' | 'signal'>;
 
-/** Runs a cluster as plain containers on one engine. */
+/** Runs a cluster on one engine. */
 export class SingleHostOrchestrator implements Orchestrator {
   readonly #cluster: Pick<Cluster, 'name' | 'engine'>;
   readonly #session: Session;
@@ -37,6 +41,7 @@ export class SingleHostOrchestrator implements Orchestrator {
 
   async apply(desired: DesiredCluster, current: Cluster, options: ApplyOptions): Promise<boolean> {
     const context = await createContext(current, this.#session, options, options.secrets);
+    await all(desired.plain ?? [], (each) => reconcilePlain(each, context));
     const steps = await reconcile(desired, context);
     const services = desired.services.map(({ service }) => service);
     if (options.waitForAll) await untilAllReady(services, steps.flatMap(startedBy), context);
@@ -61,6 +66,10 @@ export class SingleHostOrchestrator implements Orchestrator {
     options: RestartOptions,
   ): Promise<void> {
     await restart(targets, options, await createContext(current, this.#session, options));
+  }
+
+  async removeService(service: ServiceKey, why: string): Promise<void> {
+    await removeService(service, why, await createContext(await this.read(), this.#session));
   }
 
   async status(): Promise<Overview> {

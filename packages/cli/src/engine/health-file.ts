@@ -2,7 +2,6 @@
 
 import type { Spec } from '../model/container.ts';
 import type { Healthcheck } from '../model/image-config.ts';
-import type { FileForContainer } from './engine.ts';
 import { extraOptions } from './extra-options.ts';
 
 export const HEALTH_FILE = 'opt/rollcall/app/health.json';
@@ -29,7 +28,7 @@ export function healthText(
 }
 
 /** The file for a node whose `healthcheck` replaces or disables its image's. A read-only root cannot take it. */
-export function healthOverride({ extras, readOnly }: Spec): FileForContainer | undefined {
+export function healthOverride({ extras, readOnly }: Spec) {
   if (!extras?.healthcheck?.test || readOnly) return undefined;
   const content = healthText(extraOptions(extras).Healthcheck) ?? 'null\n';
   return { path: `/${HEALTH_FILE}`, content, mode: 0o444, owner: 0 };

@@ -1,16 +1,11 @@
+import type { ImageConfig } from '../model/image-config.ts';
+
 /** Where every image of Rollcall has its programs. */
 const RUNTIME = '/opt/rollcall/';
 const LABEL = 'rollcall.inputs';
 const TITLE = 'org.opencontainers.image.title';
 /** The bottom layer has the label, too, but no programs. */
 const WITHOUT_RUNTIME = 'rollcall/os';
-
-/** An image's configuration, as the Engine API has it. */
-interface ImageConfig {
-  readonly Labels?: Readonly<Record<string, string>> | null | undefined;
-  readonly Healthcheck?: { readonly Test?: readonly string[] | undefined } | undefined;
-  readonly Entrypoint?: string | readonly string[] | null | undefined;
-}
 
 /**
  * Whether a container of an image runs a node. An image `FROM` one of Rollcall's has its label, its health check and

@@ -2,6 +2,7 @@ import type { EngineImage } from '../engine/image-store.ts';
 import type { EngineContainer } from '../model/engine-container.ts';
 import { parseKeptName } from '../model/kept-name.ts';
 import { LOCK_LABEL } from '../model/labels.ts';
+import { isReleaseName } from '../model/release-name.ts';
 import { ownName, shortName, versionOf } from './own-images.ts';
 import { MADE_FROM } from './wrap/node-image.ts';
 
@@ -9,7 +10,7 @@ import { MADE_FROM } from './wrap/node-image.ts';
 const PLAIN = ['rollcall/debian:trixie', 'rollcall/empty:latest'];
 
 /** A tag that only keeps the image of a container or a release from being deleted. The image can be the user's. */
-const isKeptName = (name: string) => parseKeptName(name) !== undefined;
+const isKeptName = (name: string) => parseKeptName(name) !== undefined || isReleaseName(name);
 
 /** Returns the tags that Rollcall pulled or built. Images that users derived from them are not included. */
 export function ownNames(images: readonly EngineImage[]): string[] {

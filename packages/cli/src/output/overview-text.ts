@@ -2,6 +2,7 @@ import type { NodeLine, Overview } from '../cluster/overview/overview.ts';
 import type { ServiceLine } from '../cluster/overview/services.ts';
 import { displayName } from '../model/container.ts';
 import { clusterFlag, serviceFlag } from '../model/flags.ts';
+import { shortImage } from '../model/release-name.ts';
 import { DEFAULT_SERVICE, routesVariable } from '../model/service-variables.ts';
 import { certificatesTable, sameOrEach, trustNote } from './certificates.ts';
 import { routeNotes } from './notes.ts';
@@ -39,6 +40,7 @@ export function overviewText(overview: Overview, now: Date, paint: Paint): strin
     ),
     ...groups,
     others.length > 0 ? `${paint('cyan', 'UNKNOWN SERVICE')}\n${nodesTable(others, titles, now, paint)}` : '',
+    plainTable(overview, now, paint),
     certificatesTable(overview.hosts, now),
     trustNote(overview, paint),
     ...routeNotes(overview, paint),
@@ -81,16 +83,45 @@ function nodesTable(
   paint: Paint,
 ): string {
   const balancers = [...new Set(nodes.flatMap(({ seenBy }) => Object.keys(seenBy)))];
+  const hasReleases = nodes.some(({ container }) => container?.release !== undefined);
   return table(
-    ['NODE', 'CONTAINER', 'IMAGE', 'AGE', ...balancers.map((balancer) => `AT ${titles.get(balancer)}`)],
+    [
+      'NODE',
+      'CONTAINER',
+      'IMAGE',
+      'AGE',
+      ...(hasReleases ? ['RELEASE'] : []),
+      ...balancers.map((balancer) => `AT ${titles.get(balancer)}`),
+    ],
     nodes.map((line) => [
       ...containerCells(line, now, paint),
+      ...(hasReleases ? [releaseCell(line)] : []),
       ...balancers.map((balancer) => serverCell(line.seenBy[balancer], paint)),
     ]),
   );
 }
 
-function containerCells(line: NodeLine, now: Date, paint: Paint): string[] {
+function plainTable({ plain = [] }: Overview, now: Date, paint: Paint): string {
+  if (plain.length === 0) return '';
+  return table(
+    ['PLAIN', 'CONTAINER', 'IMAGE', 'AGE', 'RELEASE', 'SERVICE'],
+    plain.map((line) => [
+      ...containerCells({ ...line, phase: null }, now, paint),
+      releaseCell(line),
+      line.service,
+    ]),
+  );
+}
+
+function releaseCell({ container }: Pick<NodeLine, 'container'>): string {
+  return String(container?.release ?? NOTHING);
+}
+
+function containerCells(
+  line: Pick<NodeLine, 'node' | 'container' | 'phase'>,
+  now: Date,
+  paint: Paint,
+): string[] {
   const { node, container, phase } = line;
   if (!container) return [node, 'not on this engine', NOTHING, NOTHING];
   const { state, exitCode, image, createdAt, app, isByHand, compose, isMemory } = container;
@@ -105,12 +136,12 @@ function containerCells(line: NodeLine, now: Date, paint: Paint): string[] {
     // Logs and HAProxy's stats page identify a running node by its node name.
     title === node || phase === null ? title : `${title} (${node})`,
     paint(color, isMemory ? 'placeholder' : details.join(', ')),
-    app === null ? image : `${image} for ${app}`,
+    app === null ? shortImage(image) : `${image} for ${app}`,
     age(now.getTime() - Date.parse(createdAt)),
   ];
 }
 
-function lineTitle({ node, container }: NodeLine): string {
+function lineTitle({ node, container }: Pick<NodeLine, 'node' | 'container'>): string {
   return container ? displayName({ node, ...container }) : node;
 }
 

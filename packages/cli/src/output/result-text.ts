@@ -39,6 +39,50 @@ export function resultText(
     .join('\n');
 }
 
+/**
+ * What a deploy of an app file prints at the end: where each service is reached, and what needs attention.
+ *
+ * @param engineHost the engine's address, whose host name stands in for routes without one
+ */
+export function appResultText(
+  headline: string,
+  overview: Overview,
+  engineHost: string,
+  paint: Paint,
+): string {
+  const balancer = overview.nodes.find(({ container }) => container?.published);
+  const published = balancer?.container?.published;
+  const server = /^(ssh|tcp):/.test(engineHost) ? new URL(engineHost).hostname : undefined;
+  const lines = overview.services.flatMap(({ service, routes }) => {
+    const [route] = routes[balancer?.node ?? ''] ?? [];
+    return route === undefined || !published
+      ? []
+      : [`  ${service.padEnd(8)}  ${routeAddress(route, published, server)}\n`];
+  });
+  return [
+    `${headline}\n${lines.join('')}`,
+    ...routeNotes(overview, paint),
+    certificatesTable(overview.hosts, new Date()),
+    trustNote(overview, paint),
+  ]
+    .filter((part) => part !== '')
+    .join('\n');
+}
+
+function routeAddress(
+  route: string,
+  { bind, http, https, tcp }: Published,
+  server: string | undefined,
+): string {
+  const machine = server ?? hostAndPort(bind, http).replace(/:\d+$/, '');
+  const tcpPort = tcpPortOf(route);
+  if (tcpPort !== undefined) return `${machine}:${tcp?.[tcpPort] ?? https ?? tcpPort}`;
+  const [, host = '', path = ''] = /^([^/]*)\/?(.*)$/.exec(route) ?? [];
+  const [scheme, port, standard] =
+    host !== '' && https !== undefined ? ['https', https, 443] : ['http', http, 80];
+  return `${scheme}://${host || machine}${port === standard ? '' : `:${port}`}/${path}`;
+}
+
 /** Suggests one request for each service, to its first route through the first balancer. */
 function sampleRequests({ nodes, services }: Overview, wanted: string | undefined): string[] {
   const balancer = nodes.find(({ container }) => container?.published);

@@ -7,6 +7,7 @@ import {
   type Published,
   type Role,
 } from '../../model/container.ts';
+import { plainContainers } from '../../model/labels.ts';
 import { byNumber } from '../../model/names.ts';
 import type { Cluster } from '../cluster.ts';
 import {
@@ -33,6 +34,8 @@ import {
 export interface Overview {
   readonly cluster: string;
   readonly nodes: readonly NodeLine[];
+  /** The containers that are not nodes, such as a database. Absent if there are none. */
+  readonly plain?: readonly PlainLine[];
   /** Sorted by name. */
   readonly services: readonly ServiceLine[];
   /** Sorted by name. */
@@ -60,6 +63,12 @@ export interface NodeLine {
   readonly seenBy: Readonly<Record<string, Omit<Server, 'node' | 'service' | 'boot'> | null>>;
 }
 
+export interface PlainLine {
+  readonly node: string;
+  readonly service: string;
+  readonly container: ContainerLine;
+}
+
 export interface ContainerLine {
   readonly name: string;
   readonly id: string;
@@ -79,6 +88,8 @@ export interface ContainerLine {
   readonly compose?: Pick<ComposeOrigin, 'project' | 'service'>;
   /** It is a placeholder, not a node: it keeps the spec of a service without nodes. */
   readonly isMemory?: true;
+  /** The release in which its service last changed. */
+  readonly release?: number;
 }
 
 /** The inputs of an overview. */
@@ -92,11 +103,18 @@ export interface Observations {
   readonly problems: ReadonlyMap<string, string | undefined>;
 }
 
-export async function readOverview({
-  name,
-  engine,
-  containers,
-}: Pick<Cluster, 'name' | 'engine' | 'containers'>): Promise<Overview> {
+export async function readOverview(cluster: Cluster): Promise<Overview> {
+  const plain = plainContainers(cluster).map(async (container): Promise<PlainLine> => {
+    const { id, node, service = node, state } = container;
+    const exitCode =
+      isLive(container) || state === 'created' ? undefined : (await cluster.engine.life(id)).exitCode;
+    return { node, service, container: containerLine(container, exitCode) };
+  });
+  const [nodes, lines] = await Promise.all([readNodes(cluster), Promise.all(plain)]);
+  return lines.length > 0 ? { ...nodes, plain: lines } : nodes;
+}
+
+async function readNodes({ name, engine, containers }: Cluster): Promise<Overview> {
   const ended = containers.filter((each) => !isLive(each) && each.state !== 'created');
   const exitCodes = ended.map(async ({ id, node }) => [node, (await engine.life(id)).exitCode] as const);
   const statuses = await readStatuses(engine, containers.filter(isLive));
@@ -189,6 +207,7 @@ function containerLine(container: FoundContainer, exitCode: number | undefined):
     createdAt: createdAt.toISOString(),
     published: spec?.published ?? null,
     app: spec?.app?.name ?? null,
+    ...(spec?.release !== undefined && { release: spec.release }),
     ...(isByHand && { isByHand }),
     ...(compose && { compose: { project: compose.project, service: compose.service } }),
     ...(isPlaceholder(container) && { isMemory: true as const }),

@@ -106,6 +106,8 @@ export const envRemoval = list(
   }),
 );
 
+export const dryRun = flag({ description: 'Print the plan, and change nothing' });
+
 export const json = flag({ description: 'Print JSON' });
 
 export function batchSize<Fallback = undefined>(settings: Omit<ValueHelp<Fallback>, 'description'>) {

@@ -25,14 +25,14 @@ it('the main help lists every command, starting with the everyday ones', async (
   const text = await help('--help');
   const names = [...text.matchAll(/^ {2}([a-z]+) {2,}[A-Z]/gm)].map(([, name]) => name);
   expect(names).toEqual([...commands.map(commandName), 'completion']);
-  expect(names.slice(0, 3)).toEqual(['up', 'deploy', 'ps']);
+  expect(names.slice(0, 3)).toEqual(['deploy', 'up', 'ps']);
   expect([await help('-h'), await help('help')]).toEqual([text, text]);
 });
 
 it('options are grouped, and show their placeholder and default', async () => {
   const text = await help('up', '--help');
   expect(text).toMatch(/^Service options:\n +--service NAME /m);
-  expect(text).toMatch(/^ {2}-m, --memory SIZE +Memory limit of each node$/m);
+  expect(text).toMatch(/^ {2}-c, --cluster NAME +Name of the cluster \[default: the project/m);
   expect(text).toContain('--[no-]https ');
 });
 

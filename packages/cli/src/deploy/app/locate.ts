@@ -1,14 +1,59 @@
+/** Finds the cluster that a command is for. */
+import * as v from 'valibot';
 import { DEFAULT_CLUSTER } from '../../model/defaults.ts';
+import { CliError } from '../../model/errors.ts';
+import { EXTENSION, engineHost, extensionOf } from './file/extension.ts';
+import { issueProblems } from './file/problems.ts';
+import { Project, type ProjectSession } from './file/project.ts';
+import { isMapping } from './file/values.ts';
 
 export interface ClusterLocation {
   readonly name: string;
   /** The engine's address; undefined for the engine that `docker` uses. */
   readonly host: string | undefined;
+  readonly isFromFile: boolean;
 }
 
+/**
+ * Returns the cluster of the app file, if there is one. A cluster on the command line is looked for on that file's
+ * host. Only the name and the host are validated, so a problem elsewhere in the file does not prevent a rollback.
+ *
+ * @throws CliError `APP_FILE_INVALID`, `COMPOSE_ABSENT`, `COMPOSE_FAILED`, `USAGE`
+ */
 export async function locateCluster(
-  { cluster }: { readonly cluster: string | undefined; readonly files: readonly string[] },
-  _session: { readonly directory?: string; readonly signal: AbortSignal },
+  { cluster, files }: { readonly cluster: string | undefined; readonly files: readonly string[] },
+  session: ProjectSession,
 ): Promise<ClusterLocation> {
-  return { name: cluster ?? DEFAULT_CLUSTER, host: undefined };
+  const project = await Project.find(files, session);
+  if (!project) {
+    if (files.length === 0) return { name: cluster ?? DEFAULT_CLUSTER, host: undefined, isFromFile: false };
+    throw new CliError('USAGE', `--file has no effect, because ${files.join(', ')} has no ${EXTENSION}`, {
+      advice: 'Select a cluster that Compose manages with --cluster PROJECT.',
+    });
+  }
+  const { name, host } = await readIdentity(project);
+  const parsed = v.safeParse(engineHost, host);
+  project.reject(issueProblems(parsed.issues ?? [], [EXTENSION, 'host']));
+  return { name: cluster ?? name, host: (parsed.success && parsed.output) || undefined, isFromFile: true };
+}
+
+/** Another machine may lack the variables and env files that only the services need. */
+async function readIdentity(project: Project): Promise<{ name: string; host: unknown }> {
+  try {
+    return identityOf((await project.read()).document);
+  } catch (error) {
+    const raw = await project.read(['--no-interpolate']).catch(() => undefined);
+    const identity = raw && identityOf(raw.document);
+    if (!identity || identity.name === '' || JSON.stringify(identity).includes('$')) throw error;
+    return identity;
+  }
+}
+
+function identityOf(document: unknown): { name: string; host: unknown } {
+  const extension = extensionOf(document);
+  const entries = Object.entries(isMapping(extension) ? extension : {});
+  return {
+    name: isMapping(document) ? String(document['name'] ?? '') : '',
+    host: entries.find(([key]) => key.toLowerCase() === 'host')?.[1] ?? '',
+  };
 }

@@ -6,7 +6,7 @@ import { ORDERS } from '../../model/order.ts';
 const text = v.nullish(v.string());
 const address = v.nullish(v.object({ ipv4_address: text, ipv6_address: text }));
 
-const CONDITIONS = ['service_started', 'service_healthy', 'service_completed_successfully'] as const;
+export const CONDITIONS = ['service_started', 'service_healthy', 'service_completed_successfully'] as const;
 const dependency = v.object({ condition: v.picklist(CONDITIONS), required: v.optional(v.boolean(), true) });
 const hooks = v.nullish(v.array(v.unknown()));
 const fileReferences = v.nullish(v.array(v.object({ source: v.string() })));

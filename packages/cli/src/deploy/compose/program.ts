@@ -86,6 +86,31 @@ export class Compose {
     return { yaml: stdout, warnings: [...new Set(warnings)] };
   }
 
+  /** Resolves a project that is given as text, with the variables of the project in a directory. @returns YAML */
+  async configOf(text: string, directory: string): Promise<string> {
+    const [file, ...plugin] = this.#program;
+    const words = [
+      ...plugin,
+      '--project-name',
+      'probe',
+      '--project-directory',
+      directory,
+      '--file',
+      '-',
+      'config',
+    ];
+    const running = promisify(execFile)(file, words, { signal: this.#signal });
+    running.child.stdin?.end(text);
+    const { stdout } = await running.catch((cause: unknown) => {
+      throw new CliError(
+        'COMPOSE_FAILED',
+        `\`docker compose config\` cannot read the variables in ${directory}`,
+        { cause },
+      );
+    });
+    return stdout;
+  }
+
   /** Returns Compose's plan for the services. Versions differ in whether they print it to stdout or stderr. */
   async dryRun(services: readonly string[], project: string, engine: DockerVariables): Promise<string> {
     const words = ['up', '--dry-run', '--no-start', '--no-deps', ...services];

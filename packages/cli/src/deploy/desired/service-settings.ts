@@ -21,23 +21,30 @@ const VARIABLE = 'ROLLCALL_SET';
  *
  * @param given `NAME=VALUE`
  * @param inherited the environment of the nodes' image
+ * @param previous settings with password hashes to reuse, if those are not the ones in `spec`
  * @throws CliError `USAGE` for a setting that the balancers would reject
  */
 export function withSettings(
   spec: Pick<Spec, 'env' | 'routes'>,
   given: readonly string[],
   { [VARIABLE]: inherited }: Environment,
+  previous?: string,
 ): Environment {
   const { [VARIABLE]: before = inherited ?? '', ...others } = spec.env;
   const protocol = spec.routes?.some((route) => tcpPortOf(route) !== undefined) ? 'tcp' : 'http';
-  const text = applyChanges(before, splitLines(given.join('\n')), protocol);
+  const text = applyChanges(before, splitLines(given.join('\n')), protocol, previous ?? before);
   return text === '' && inherited === undefined ? others : { ...others, [VARIABLE]: text };
 }
 
-function applyChanges(before: string, changes: readonly SettingLine[], protocol: 'http' | 'tcp'): string {
+function applyChanges(
+  before: string,
+  changes: readonly SettingLine[],
+  protocol: 'http' | 'tcp',
+  previous: string,
+): string {
   const changed = new Set(changes.map(({ name }) => settingName(name)));
   const kept = splitLines(before).filter(({ name }) => !changed.has(settingName(name)));
-  const users = parseSettings(before).values.get('basic-auth') ?? [];
+  const users = parseSettings(previous).values.get('basic-auth') ?? [];
   const added = changes.filter(({ value }) => value !== '').map((line) => formatLine(line, users));
   const text = [...kept.map((line) => line.text), ...added].join('\n');
   const rejected = parseSettings(text, protocol).rejected.find(

@@ -9,6 +9,7 @@ import { healthOverride } from '../../engine/health-file.ts';
 import { resolveUserId } from '../../engine/user.ts';
 import { type DesiredContainer, displayName, type FoundContainer, isLive } from '../../model/container.ts';
 import { extraNetworks } from '../../model/networks.ts';
+import { shortImage } from '../../model/release-name.ts';
 import type { DeployContext } from '../context.ts';
 import { inheritedVolumes } from '../volumes/inherited.ts';
 
@@ -62,7 +63,7 @@ export async function createAndStart(container: DesiredContainer, context: Deplo
     await context.engine.remove(id);
     throw error;
   }
-  context.progress.done(container.node, `started from ${container.spec.image}`);
+  context.progress.done(container.node, `started from ${shortImage(container.spec.image)}`);
 }
 
 /** Starts a container unless it is running. */
@@ -75,7 +76,7 @@ export async function start(container: FoundContainer, context: DeployContext): 
   await context.engine.start(id);
   context.progress.done(
     displayName(container),
-    container.state === 'created' && spec ? `started from ${spec.image}` : 'started',
+    container.state === 'created' && spec ? `started from ${shortImage(spec.image)}` : 'started',
   );
 }
 

@@ -6,8 +6,9 @@ import {
   isScalable,
   samePublished,
 } from '../../model/container.ts';
+import type { DesiredPlain } from '../plain/reconcile.ts';
 import { type DesiredNodes, planNodes } from './plan-nodes.ts';
-import { createdBy, type Part, type Replacement, reason, remove, type Step } from './steps.ts';
+import { type Batch, createdBy, type Part, type Replacement, reason, remove, type Step } from './steps.ts';
 
 export interface DesiredCluster {
   /** Undefined leaves the balancers as they are. */
@@ -16,6 +17,10 @@ export interface DesiredCluster {
   readonly services: readonly DesiredNodes[];
   /** Sidecars that run are replaced when they differ. All others are left as they are. */
   readonly sidecars?: readonly DesiredContainer[];
+  /** These are ready before any node changes. All other plain containers are left as they are. */
+  readonly plain?: readonly DesiredPlain[];
+  /** Services that are each replaced in one start-first batch share that batch, and so its watch and its rollback. */
+  readonly together?: boolean;
 }
 
 /**
@@ -32,12 +37,30 @@ export function plan(found: readonly FoundContainer[], desired: DesiredCluster):
   const parts = [balancers, ...planServices(found, desired.services)];
   const create = parts.flatMap((part) => part.create);
   const start = parts.flatMap((part) => part.start);
+  const after = parts.flatMap((part) => part.after);
   return [
     ...parts.flatMap(({ before }) => before),
     ...(create.length + start.length > 0 ? [{ do: 'start' as const, create, start }] : []),
-    ...parts.flatMap(({ after }) => after),
+    ...(desired.together ? withSharedBatch(after) : after),
     ...planSidecars(found, desired.sidecars ?? []),
   ];
+}
+
+function withSharedBatch(steps: readonly Step[]): Step[] {
+  const onlyBatch = (step: Step): readonly Batch[] =>
+    step.do === 'replace' && step.batches.length === 1
+      ? step.batches.filter(({ order, start }) => order === 'start-first' && start.length === 0)
+      : [];
+  const batches = steps.flatMap(onlyBatch);
+  if (batches.length < 2) return [...steps];
+  const shared: Batch = {
+    create: batches.flatMap(({ create }) => create),
+    start: [],
+    old: batches.flatMap(({ old }) => old),
+    why: [...new Set(batches.map(({ why }) => why))].join('; '),
+    order: 'start-first',
+  };
+  return [{ do: 'replace', batches: [shared] }, ...steps.filter((step) => onlyBatch(step).length === 0)];
 }
 
 function planBalancers(

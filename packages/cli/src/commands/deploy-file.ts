@@ -1,0 +1,86 @@
+/** `rollcall deploy` without an image. */
+import { relative } from 'node:path';
+import { clientAddressWarnings } from '../cluster/client-addresses.ts';
+import { applyApp } from '../deploy/app/apply.ts';
+import type { Project } from '../deploy/app/file/project.ts';
+import { type PreparedImage, type PreparedImages, prepareImages } from '../deploy/app/images.ts';
+import { type AppPlan, planApp } from '../deploy/app/plan.ts';
+import { readApp, readFileContents, rejectLocalMounts } from '../deploy/app/read-app.ts';
+import type { RolloutOptions } from '../deploy/context.ts';
+import { SingleHostOrchestrator } from '../deploy/single-host.ts';
+import type { Engine } from '../engine/engine.ts';
+import type { Order } from '../model/order.ts';
+import { appPlanText } from '../output/plan-text.ts';
+import { appResultText } from '../output/result-text.ts';
+import { createPaint } from '../output/text.ts';
+import { connectToCluster } from './open-cluster.ts';
+import type { CommandHost } from './parser/command.ts';
+
+export interface FileDeployOptions extends RolloutOptions {
+  readonly cluster: string | undefined;
+  readonly 'dry-run': boolean;
+  readonly order: Order | undefined;
+  readonly 'at-a-time': number | undefined;
+}
+
+export async function deployFile(
+  project: Project,
+  options: FileDeployOptions,
+  host: CommandHost,
+): Promise<void> {
+  const { stdout, progress, directory = process.cwd() } = host;
+  const paint = createPaint(stdout);
+  const app = await readApp(project, options.cluster, progress);
+  const loaded = { app, project, contents: await readFileContents(app, project) };
+  const engine = await connectToCluster({ host: app.cluster.host || undefined }, host);
+  if (!engine.isLocal) await rejectLocalMounts(app, project);
+  // The lock is taken after the build, so that a long one does not delay someone else's rollback.
+  const sources = app.services.map(({ source }) => source);
+  const images = await prepareImages(sources, { name: app.name, compose: project.compose, engine }, host);
+  if (!options['dry-run']) await host.lock(engine, app.name);
+
+  const orchestrator = new SingleHostOrchestrator(engine, app.name, host);
+  const found = await orchestrator.read();
+  const files = project.files.map(({ path }) => relative(directory, path)).join(', ');
+  const heading = `Plan for ${app.name} at ${engine.host}, from ${files}:`;
+  let plan = await planApp(loaded, images.byService, found);
+  stdout.write(appPlanText(heading, plan, images.transfers, paint));
+  if (options['dry-run']) return;
+
+  await images.deliver();
+  if (images.transfers.length > 0) {
+    // A pulled image may turn out to differ, and to expose another port.
+    const delivered = await planApp(loaded, await withConfigs(images, engine), found);
+    if (delivered.changes.length !== plan.changes.length)
+      stdout.write(appPlanText('After the pull:', delivered, [], paint));
+    plan = delivered;
+  }
+  const release = await applyApp(loaded, withOverrides(plan, options), found, orchestrator, options, host);
+  const headline = `${app.name} runs release ${release.number}`;
+  if (plan.changes.length + plan.balancerChanges.length === 0) {
+    stdout.write(`${headline}\n`);
+    return;
+  }
+  const [overview, now] = await Promise.all([orchestrator.status(), orchestrator.read()]);
+  stdout.write(appResultText(headline, overview, engine.host, paint));
+  for (const warning of await clientAddressWarnings(now)) progress.warn(warning);
+}
+
+async function withConfigs(
+  { byService }: PreparedImages,
+  engine: Engine,
+): Promise<Map<string, PreparedImage>> {
+  const entries = [...byService].map(async ([service, image]) => {
+    return [service, { ...image, config: (await engine.finishedImage(image.name))?.config }] as const;
+  });
+  return new Map(await Promise.all(entries));
+}
+
+function withOverrides(plan: AppPlan, options: FileDeployOptions): AppPlan {
+  const targets = plan.targets.map((target) => ({
+    ...target,
+    order: options.order ?? target.order,
+    atATime: options['at-a-time'] ?? target.atATime,
+  }));
+  return { ...plan, targets };
+}

@@ -1,0 +1,36 @@
+import { requireCluster } from '../cluster/lookup.ts';
+import { serviceContainers } from '../deploy/converge/target.ts';
+import { History, KEPT_RELEASES } from '../deploy/releases/history.ts';
+import { runsRelease } from '../deploy/releases/release.ts';
+import { releaseLine, releasesText } from '../output/releases-text.ts';
+import { createPaint } from '../output/text.ts';
+import { openCluster } from './open-cluster.ts';
+import { clusterOptions, json } from './options/common-options.ts';
+import { defineCommand } from './parser/command.ts';
+
+export const releases = defineCommand({
+  usage: 'releases',
+  summary: 'List the last releases',
+  details: [
+    `Every deploy that changes a service creates a release. The engine keeps the last ${KEPT_RELEASES}, with their images. ` +
+      'A "+" after the commit means that there were uncommitted changes.',
+  ],
+  options: { json, ...clusterOptions },
+  examples: [['Show what was deployed, and when', 'rollcall releases']],
+  locks: false,
+  async run(values, host) {
+    const { stdout, stderr, progress } = host;
+    const found = await requireCluster(await (await openCluster(values, host)).read());
+    const { releases: all, current } = await History.read(found);
+    const lines = all.map((release) => releaseLine(release, current));
+    if (values.json) stdout.write(`${JSON.stringify(lines, undefined, 2)}\n`);
+    else if (lines.length > 0) stdout.write(releasesText(lines, createPaint(stdout)));
+    else stderr.write(`${found.name} has no releases yet; the next deploy records one\n`);
+    if (current && !runsRelease(serviceContainers(found), current, 'backend')) {
+      progress.warn(
+        `the nodes differ from release ${current.number}: a deploy is running or was interrupted, or a service was removed. ` +
+          '`rollcall rollback` returns to that release.',
+      );
+    }
+  },
+});

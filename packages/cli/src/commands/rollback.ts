@@ -1,0 +1,86 @@
+import type { Cluster } from '../cluster/cluster.ts';
+import { requireBalancer, requireCluster } from '../cluster/lookup.ts';
+import { serviceContainers } from '../deploy/converge/target.ts';
+import { convergeOrRestore } from '../deploy/releases/all-or-nothing.ts';
+import { History } from '../deploy/releases/history.ts';
+import { type Release, runsRelease } from '../deploy/releases/release.ts';
+import { planRestoration } from '../deploy/releases/restore.ts';
+import { CliError } from '../model/errors.ts';
+import { rollbackPlanText } from '../output/plan-text.ts';
+import { createPaint } from '../output/text.ts';
+import { openCluster } from './open-cluster.ts';
+import { clusterOptions, dryRun, rolloutOptions } from './options/common-options.ts';
+import { single } from './options/options.ts';
+import { defineCommand } from './parser/command.ts';
+
+export const rollback = defineCommand({
+  usage: 'rollback [release]',
+  summary: 'Return to an earlier release with zero downtime',
+  details: [
+    'The image, environment, secrets and settings of every service are restored together. Nothing is built, and ' +
+      'before-deploy does not run. Data is not restored, and the number of nodes stays the same.',
+    'The default is the release that the current one replaced. After an interrupted deploy, it is the release ' +
+      'from before that deploy.',
+  ],
+  options: {
+    release: single({
+      description: 'Number of the release, as shown by `rollcall releases`',
+      allowed: 'the number of a release',
+      read: (text) => (/^v?\d{1,9}$/i.test(text) ? Number(text.replace(/^v/i, '')) : undefined),
+    }),
+    'dry-run': dryRun,
+    'ready-limit': rolloutOptions['ready-limit'],
+    watch: rolloutOptions.watch,
+    ...clusterOptions,
+  },
+  examples: [
+    ['Return to the previous release', 'rollcall rollback'],
+    ['Return to release 12', 'rollcall rollback 12'],
+  ],
+  locks: true,
+  async run(values, host) {
+    const { stdout, progress } = host;
+    const orchestrator = await openCluster(values, host);
+    const found = await requireCluster(await orchestrator.read());
+    requireBalancer(found);
+    const history = await History.read(found);
+    const { current } = history;
+    const release = chooseRelease(values.release, history, found);
+    const restoration = await planRestoration(release, found);
+    const heading = `Plan for ${found.name} at ${found.engine.host}, from release ${release.number}:`;
+    stdout.write(rollbackPlanText(heading, restoration, createPaint(stdout)));
+    for (const note of restoration.notes) progress.warn(note);
+    if (values['dry-run']) return;
+    // This comes first, so that the same command resumes an interrupted rollback.
+    await history.setCurrent(release);
+    try {
+      await convergeOrRestore(
+        restoration,
+        current === release ? undefined : current,
+        orchestrator,
+        values,
+        host,
+      );
+    } catch (error) {
+      if (current && error instanceof CliError && error.code !== 'ENGINE_ABSENT')
+        await history.setCurrent(current);
+      throw error;
+    }
+    stdout.write(`${found.name} runs release ${release.number}\n`);
+  },
+});
+
+/** @throws CliError `RELEASE_UNKNOWN` */
+function chooseRelease(wanted: number | undefined, history: History, cluster: Cluster): Release {
+  const { current, releases } = history;
+  const isIntact = current && runsRelease(serviceContainers(cluster), current, 'backend');
+  const release = history.find(wanted ?? (isIntact ? current.previous : current?.number));
+  if (release) return release;
+  const problem = wanted === undefined ? 'has no earlier release' : `has no release ${wanted}`;
+  throw new CliError('RELEASE_UNKNOWN', `the cluster "${cluster.name}" ${problem}`, {
+    advice:
+      releases.length > 0
+        ? `Releases: ${releases.map(({ number }) => number).join(', ')}. See \`rollcall releases\`.`
+        : [],
+  });
+}

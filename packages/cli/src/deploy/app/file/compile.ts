@@ -1,0 +1,113 @@
+/** Compiles a Compose project into an app, and collects every problem in it. */
+import * as v from 'valibot';
+import { CLUSTER_NAME_SYNTAX, isClusterName } from '../../../model/names.ts';
+import type { App, AppService } from './app.ts';
+import { compileService } from './compile-service.ts';
+import {
+  type ClusterExtension,
+  clusterExtension,
+  EXTENSION,
+  extensionOf,
+  misspelledExtensions,
+} from './extension.ts';
+import { type ProjectKeys, projectKeys } from './keys.ts';
+import { issueProblems, type Problem } from './problems.ts';
+import { isMapping } from './values.ts';
+
+/** The app is undefined if there are problems. */
+export interface Compiled {
+  readonly app: App | undefined;
+  readonly problems: readonly Problem[];
+}
+
+/** @param document the output of `docker compose config` */
+export function compileApp(document: unknown): Compiled {
+  const top = v.safeParse(projectKeys, document, { message: 'has a value that Rollcall cannot read' });
+  const own = v.safeParse(clusterExtension, extensionOf(document) ?? null);
+  // The services are checked even if the top level has problems, so that one run reports all of them.
+  const project = top.success ? top.output : { services: servicesOf(document) };
+  const { name = '', services: definitions = {}, volumes = {} } = project;
+  const jobs = new Set(Object.values(definitions).flatMap(awaitedJobs));
+  const compiled = Object.entries(definitions).map(([service, definition]) =>
+    compileService(service, definition, project, jobs.has(service)),
+  );
+  const services = compiled.flatMap(({ service }) => service ?? []);
+  const problems = [
+    ...issueProblems(top.issues ?? [], []),
+    ...issueProblems(own.issues ?? [], [EXTENSION]),
+    ...misspelledExtensions(document, []),
+    ...(top.success ? projectProblems(top.output) : []),
+    ...(own.success ? balancerProblems(own.output) : []),
+    ...compiled.flatMap((each) => each.problems),
+    ...routeConflicts(services),
+  ];
+  if (problems.length > 0 || !own.success) return { app: undefined, problems };
+  const appVolumes = Object.entries(volumes).map(([key, volume]) => ({
+    name: volume.name ?? key,
+    isExternal: volume.external === true,
+    driver: volume.driver,
+    driverOptions: volume.driver_opts,
+    labels: volume.labels,
+  }));
+  return { app: { name, cluster: own.output, services, volumes: appVolumes }, problems };
+}
+
+function servicesOf(document: unknown): Record<string, unknown> {
+  return isMapping(document) && isMapping(document['services']) ? document['services'] : {};
+}
+
+function awaitedJobs(definition: unknown): string[] {
+  const dependencies =
+    isMapping(definition) && isMapping(definition['depends_on']) ? definition['depends_on'] : {};
+  return Object.entries(dependencies)
+    .filter(([, each]) => isMapping(each) && each['condition'] === 'service_completed_successfully')
+    .map(([service]) => service);
+}
+
+function projectProblems({ name = '', networks = {}, services = {} }: ProjectKeys): Problem[] {
+  const problems: Problem[] = [];
+  if (!isClusterName(name)) problems.push({ path: ['name'], reason: `must be ${CLUSTER_NAME_SYNTAX}` });
+  if (Object.values(services).every((each) => extensionOf(each) === undefined)) {
+    problems.push({
+      path: ['services'],
+      reason: `has no service with ${EXTENSION}: add it to your app's service`,
+    });
+  }
+  for (const [key, network] of Object.entries(networks)) {
+    if (network.external || (key === 'default' && network.name === `${name}_default`)) continue;
+    const reason =
+      "is not supported: all services share the cluster's network. Remove it, also from the services";
+    problems.push({ path: ['networks', key], reason });
+  }
+  return problems;
+}
+
+function balancerProblems({
+  'balancer-env': env = {},
+  https,
+  'https-port': httpsPort,
+}: ClusterExtension): Problem[] {
+  const keys = { ROLLCALL_HTTPS: 'https', ROLLCALL_HTTPS_PORT: 'https-port' };
+  const problems = Object.entries(keys)
+    .filter(([name]) => Object.hasOwn(env, name))
+    .map(([name, key]) => ({
+      path: [EXTENSION, 'balancer-env', name],
+      reason: `is not allowed: use ${key}`,
+    }));
+  const needsHttps = httpsPort !== undefined && https === undefined;
+  return needsHttps
+    ? [...problems, { path: [EXTENSION, 'https-port'], reason: 'requires https: true' }]
+    : problems;
+}
+
+function routeConflicts(services: readonly AppService[]): Problem[] {
+  const holders = new Map<string, string>();
+  return services.flatMap(({ service, spec }) =>
+    (spec.routes ?? []).flatMap((route) => {
+      const holder = holders.get(route) ?? service;
+      holders.set(route, holder);
+      const reason = `has ${route}, which is also a route of ${holder}`;
+      return holder === service ? [] : [{ path: ['services', service, EXTENSION, 'route'], reason }];
+    }),
+  );
+}

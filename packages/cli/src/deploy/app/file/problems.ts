@@ -1,0 +1,61 @@
+/** What is wrong in an app file, and where. */
+import { relative } from 'node:path';
+import type * as v from 'valibot';
+import { parseDocument } from 'yaml';
+import { counted } from '../../../model/counted.ts';
+import { CliError } from '../../../model/errors.ts';
+import type { ComposeFile } from '../find-files.ts';
+
+export interface Problem {
+  /** The keys from the top of the file, such as `['services', 'web', 'ports']`. */
+  readonly path: readonly string[];
+  /** Completes a sentence that starts with the key. It never contains a value, which could be a secret. */
+  readonly reason: string;
+}
+
+/** Turns a schema's issues into problems. The schema's messages are the reasons. */
+export function issueProblems(issues: readonly v.BaseIssue<unknown>[], at: readonly string[]): Problem[] {
+  return issues.map(({ path = [], message }) => ({
+    path: [...at, ...path.flatMap(({ key }) => (typeof key === 'string' ? [key] : []))],
+    reason: message,
+  }));
+}
+
+/** Returns a line for each problem, with its file, service and key. */
+export function problemLines(
+  problems: readonly Problem[],
+  files: readonly ComposeFile[],
+  directory: string,
+): string[] {
+  const documents = files.map(({ path, text }) => ({ path, content: parseLoosely(text) }));
+  const lines = problems.map(({ path, reason }) => {
+    // The last file that has most of the path is the one that set the key.
+    const depths = documents.map(({ content }) => depthIn(content, path));
+    const file = relative(directory, documents[depths.lastIndexOf(Math.max(...depths))]?.path ?? directory);
+    const [section, service, ...keys] = path;
+    const place =
+      section === 'services' ? `service ${service}: ${keys.join('.') || 'its name'}` : path.join('.');
+    return `${file}: ${place} ${reason}`;
+  });
+  return [...new Set(lines)];
+}
+
+export function invalidFile(lines: readonly string[]): CliError {
+  return new CliError('APP_FILE_INVALID', `the Compose file has ${counted(lines.length, 'problem')}`, {
+    advice: [...lines, 'Nothing was changed. See docs/reference/app-file.md for the supported keys.'],
+  });
+}
+
+/** Compose has accepted the file, so a failure here only makes the file name in a message less precise. */
+function parseLoosely(text: string): unknown {
+  try {
+    return parseDocument(text, { merge: true }).toJS();
+  } catch {
+    return undefined;
+  }
+}
+
+function depthIn(content: unknown, [key, ...rest]: readonly string[]): number {
+  if (key === undefined || typeof content !== 'object' || content === null || !(key in content)) return 0;
+  return 1 + depthIn((content as Record<string, unknown>)[key], rest);
+}

@@ -1,0 +1,150 @@
+/** Works out what a deploy of an app changes. Nothing here changes the cluster. */
+import type { Cluster } from '../../cluster/cluster.ts';
+import { rejectComposeCluster } from '../../cluster/compose-guard.ts';
+import { type SecretTexts, versionSecrets } from '../../cluster/secrets.ts';
+import { differences, type FoundContainer, isLive, type Spec } from '../../model/container.ts';
+import { balancerName } from '../../model/names.ts';
+import { newestNode } from '../../model/nodes.ts';
+import { type Change, planChanges } from '../converge/changes.ts';
+import { runningImageId } from '../converge/running-image.ts';
+import {
+  containersOf,
+  isSameService,
+  type ServiceTarget,
+  serviceContainers,
+  serviceKeys,
+} from '../converge/target.ts';
+import { requireOwnNetwork } from '../reconcile/networks.ts';
+import { requireRunnable } from '../reconcile/require-runnable.ts';
+import { balancerSpecs } from './balancers.ts';
+import type { App } from './file/app.ts';
+import type { Project } from './file/project.ts';
+import type { PreparedImage } from './images.ts';
+import type { FileContents } from './read-app.ts';
+import { withServiceNames } from './service-names.ts';
+import { completeSpec } from './service-spec.ts';
+import { requireUsableVolumes } from './volumes.ts';
+
+export interface BalancerChange {
+  readonly node: string;
+  readonly action: 'create' | 'replace' | 'start' | 'remove';
+  readonly reasons: readonly string[];
+}
+
+export interface AppPlan {
+  readonly targets: readonly ServiceTarget[];
+  readonly changes: readonly Change[];
+  readonly balancers: readonly Spec[];
+  readonly balancerChanges: readonly BalancerChange[];
+  readonly secrets: SecretTexts;
+  /** The services that were not deployed from a file, and are left as they are. */
+  readonly others: readonly string[];
+}
+
+/** An app with everything that was read on this machine. */
+export interface LoadedApp {
+  readonly app: App;
+  readonly project: Project;
+  readonly contents: FileContents;
+}
+
+/** @throws CliError `APP_FILE_INVALID`, or another if the cluster's engine cannot run the app */
+export async function planApp(
+  loaded: LoadedApp,
+  images: ReadonlyMap<string, PreparedImage>,
+  cluster: Cluster,
+): Promise<AppPlan> {
+  const { app, project } = loaded;
+  const { engine, name } = cluster;
+  await rejectComposeCluster(cluster);
+  const containers = serviceContainers(cluster);
+  const [completed, ownBalancers, failed, network] = await Promise.all([
+    completeSpecs(loaded, images, cluster),
+    balancerSpecs(app, project, cluster),
+    failedJobs(containers, cluster),
+    engine.network(name),
+    requireUsableVolumes(app, cluster),
+  ]);
+  requireOwnNetwork(network, name);
+  const specsOf = (role: string) => completed.specs.filter((_, index) => app.services[index]?.role === role);
+  const named = withServiceNames({
+    services: specsOf('backend'),
+    plain: specsOf('plain'),
+    balancers: ownBalancers,
+  });
+  const specs = new Map([...named.services, ...named.plain].map((spec) => [spec.service, spec]));
+  await requireRunnable([...specs.values()], engine);
+  const resolving = app.services.map(
+    async ({ service, role, count, dependsOn, order, atATime }): Promise<ServiceTarget[]> => {
+      const spec = specs.get(service);
+      if (!spec) return [];
+      const imageId = await runningImageId(containersOf({ service, role }, containers), spec.image, engine);
+      return [{ service, role, count, dependsOn, order, atATime, spec, imageId }];
+    },
+  );
+  const targets = (await Promise.all(resolving)).flat();
+  const unlisted = serviceKeys(containers).filter((key) => !targets.some((each) => isSameService(each, key)));
+  const obsolete = unlisted.filter(
+    (key) => specs.has(key.service) || containersOf(key, containers).some(({ spec }) => spec?.isFromFile),
+  );
+  return {
+    targets,
+    changes: planChanges(targets, obsolete, containers, failed),
+    balancers: named.balancers,
+    balancerChanges: balancerChanges(named.balancers, cluster.containers),
+    secrets: completed.secrets,
+    others: unlisted.filter((key) => !obsolete.includes(key)).map(({ service }) => service),
+  };
+}
+
+/** @returns the specs in the order of the services */
+async function completeSpecs(
+  { app, project, contents }: LoadedApp,
+  images: ReadonlyMap<string, PreparedImage>,
+  cluster: Cluster,
+): Promise<{ specs: Spec[]; secrets: SecretTexts }> {
+  const completing = app.services.map(async (each) => {
+    const { service } = each;
+    const own = containersOf(each, serviceContainers(cluster));
+    const { versions, texts } = await versionSecrets(contents.get(service) ?? new Map(), own, cluster.engine);
+    const image = images.get(service) ?? { name: '', config: undefined };
+    const before = newestNode(own, service)?.spec;
+    return {
+      ...completeSpec(each, { image, before, secrets: versions, directory: project.directory }),
+      texts,
+    };
+  });
+  const completed = await Promise.all(completing);
+  project.reject(completed.flatMap(({ problems }) => problems));
+  return {
+    specs: completed.map(({ spec }) => spec),
+    secrets: new Map(completed.flatMap(({ texts }) => [...texts])),
+  };
+}
+
+async function failedJobs(containers: readonly FoundContainer[], { engine }: Cluster): Promise<Set<string>> {
+  const jobs = containers.filter(({ spec }) => spec?.isJob);
+  const failed = jobs.map(async ({ id, state, service = '' }) =>
+    state === 'exited' && (await engine.life(id)).exitCode === 0 ? [] : [service],
+  );
+  return new Set((await Promise.all(failed)).flat());
+}
+
+/** A balancer keeps its version of the image, which `rollcall upgrade` changes. */
+function balancerChanges(specs: readonly Spec[], containers: readonly FoundContainer[]): BalancerChange[] {
+  const found = containers.filter(({ role }) => role === 'balancer');
+  const names = specs.map((_, index) => balancerName(index));
+  const changes = specs.flatMap((spec, index): BalancerChange[] => {
+    const node = balancerName(index);
+    const old = found.find((each) => each.node === node);
+    if (!old) return [{ node, action: 'create', reasons: [] }];
+    const reasons = differences(old, { spec, imageId: old.imageId });
+    if (reasons.length > 0) return [{ node, action: 'replace', reasons }];
+    return isLive(old) ? [] : [{ node, action: 'start', reasons }];
+  });
+  const surplus = found.filter(({ node }) => !names.includes(node));
+  return [
+    ...changes,
+    ...surplus.map(({ node }): BalancerChange => ({ node, action: 'remove', reasons: [] })),
+  ];
+}

@@ -1,0 +1,50 @@
+import type { Cluster } from '../../cluster/cluster.ts';
+import { type FoundContainer, isScalable, type Spec } from '../../model/container.ts';
+import { plainContainers } from '../../model/labels.ts';
+import type { Order } from '../../model/order.ts';
+
+export interface Dependency {
+  readonly service: string;
+  readonly mustBeHealthy: boolean;
+}
+
+/** The desired state of one service of an app: nodes, or a plain container. */
+export interface ServiceTarget {
+  readonly service: string;
+  readonly role: 'backend' | 'plain';
+  readonly count: number;
+  readonly spec: Spec;
+  /** The image of the containers that already run `spec.image`; undefined if it is new or was rebuilt. */
+  readonly imageId: string | undefined;
+  readonly dependsOn: readonly Dependency[];
+  /** By default, the order that is safe for the nodes' volumes. */
+  readonly order?: Order | undefined;
+  /** By default all nodes at once, or one at a time if they stop first. */
+  readonly atATime?: number | undefined;
+}
+
+export type ServiceKey = Pick<ServiceTarget, 'service' | 'role'>;
+
+/** A cluster's nodes and plain containers, without balancers and sidecars. */
+export function serviceContainers(cluster: Pick<Cluster, 'name' | 'containers' | 'all'>): FoundContainer[] {
+  return [...cluster.containers.filter(isScalable), ...plainContainers(cluster)];
+}
+
+export function containersOf(
+  { service, role }: ServiceKey,
+  containers: readonly FoundContainer[],
+): FoundContainer[] {
+  return containers.filter((each) => each.service === service && each.role === role);
+}
+
+/** The services that have containers. */
+export function serviceKeys(containers: readonly FoundContainer[]): ServiceKey[] {
+  const keys = containers.flatMap(({ service, role }) =>
+    service === undefined || role === 'balancer' ? [] : [[`${role} ${service}`, { service, role }] as const],
+  );
+  return [...new Map(keys).values()];
+}
+
+export function isSameService(one: ServiceKey, other: ServiceKey): boolean {
+  return one.service === other.service && one.role === other.role;
+}

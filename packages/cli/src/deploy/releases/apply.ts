@@ -1,0 +1,38 @@
+import type { Cluster } from '../../cluster/cluster.ts';
+import { withEqualImages } from '../../images/retention/equal-images.ts';
+import { serviceNodes } from '../../model/nodes.ts';
+import type { Progress } from '../../model/progress.ts';
+import type { ApplyOptions, Orchestrator } from '../orchestrator.ts';
+import type { DesiredCluster } from '../reconcile/plan.ts';
+import { isUpToDate, NextRelease } from './record.ts';
+
+/**
+ * Like `Orchestrator.apply`, and records a release if the spec or the image of a service changes.
+ *
+ * @returns whether anything had to change
+ */
+export async function applyAsRelease(
+  desired: DesiredCluster,
+  found: Cluster,
+  orchestrator: Orchestrator,
+  options: ApplyOptions,
+  progress: Progress,
+): Promise<boolean> {
+  const containers = await withEqualImages(found.containers, desired.services, found.engine);
+  const wanted = desired.services.map((each) => ({ ...each, role: 'backend' as const }));
+  const changed = wanted.filter((each) => {
+    const nodes = serviceNodes(containers, each.service);
+    return nodes.length === 0 || !nodes.every((node) => isUpToDate(node, each));
+  });
+  if (changed.length === 0) return await orchestrator.apply(desired, found, options);
+  for (const { service } of changed.filter(({ spec }) => spec.isFromFile)) {
+    progress.warn(
+      `a Compose file defines ${service}. This change skips its before-deploy, and the next \`rollcall deploy\` reverts it.`,
+    );
+  }
+  const release = await NextRelease.begin({ ...found, containers }, wanted);
+  const services = wanted.map((each) => ({ ...each, spec: release.stamp(each) }));
+  const isChanged = await orchestrator.apply({ ...desired, services }, found, options);
+  await release.finish(await orchestrator.read());
+  return isChanged;
+}

@@ -1,0 +1,157 @@
+/** Records the state of a cluster as a release. */
+import type { Cluster } from '../../cluster/cluster.ts';
+import { collectSecrets } from '../../cluster/secrets.ts';
+import { differences, type FoundContainer, type Spec } from '../../model/container.ts';
+import { releaseName } from '../../model/release-name.ts';
+import { countOf } from '../converge/changes.ts';
+import { runsSource } from '../converge/running-image.ts';
+import {
+  containersOf,
+  isSameService,
+  type ServiceKey,
+  serviceContainers,
+  serviceKeys,
+} from '../converge/target.ts';
+import { History } from './history.ts';
+import {
+  isAsReleased,
+  type Release,
+  type ReleasedService,
+  releaseChanges,
+  releasedContainers,
+  runsRelease,
+} from './release.ts';
+
+/** A service as a deploy wants it. */
+interface Wanted extends ServiceKey {
+  readonly spec: Spec;
+  /** Undefined for an image that no container runs yet. */
+  readonly imageId: string | undefined;
+}
+
+/** The release that a deploy is about to create. Use it under the cluster's lock. */
+export class NextRelease {
+  readonly history: History;
+  readonly #number: number;
+  readonly #containers: readonly FoundContainer[];
+
+  /** First records a state that the history does not know, such as that of a cluster from an earlier version. */
+  static async begin(cluster: Cluster, wanted: readonly Wanted[]): Promise<NextRelease> {
+    const known = await History.read(cluster);
+    const containers = serviceContainers(cluster);
+    const last = known.releases[0]?.number ?? 0;
+    const unfinished = releasedContainers(containers).filter((each) => isUnfinished(each, known));
+    const hasNodes = containers.some(({ role }) => role === 'backend');
+    const { current } = known;
+    if (unfinished.length === 0 && hasNodes && !(current && runsRelease(containers, current, 'backend'))) {
+      await record(cluster, known, last + 1, undefined);
+    }
+    const highest = Math.max(
+      known.releases[0]?.number ?? 0,
+      ...unfinished.map(({ spec }) => spec?.release ?? 0),
+    );
+    const isResumed =
+      unfinished.length > 0 &&
+      unfinished.every((container) =>
+        wanted.every((each) => containersOf(each, [container]).length === 0 || isUpToDate(container, each)),
+      );
+    return new NextRelease(known, isResumed ? highest : highest + 1, containers);
+  }
+
+  private constructor(history: History, number: number, containers: readonly FoundContainer[]) {
+    this.history = history;
+    this.#number = number;
+    this.#containers = containers;
+  }
+
+  isUnfinished(container: FoundContainer): boolean {
+    return isUnfinished(container, this.history);
+  }
+
+  /** Returns the spec with its release: this one, unless the service is not changing. */
+  stamp(wanted: Wanted): Spec {
+    const { release: _release, ...spec } = wanted.spec;
+    const unchanged = containersOf(wanted, this.#containers).find((each) => isUpToDate(each, wanted));
+    const release = unchanged ? unchanged.spec?.release : this.#number;
+    return release === undefined ? spec : { ...spec, release };
+  }
+
+  /**
+   * Records the cluster after the deploy, unless it still runs the current release.
+   *
+   * @returns the release that the cluster runs
+   */
+  async finish(cluster: Cluster, commit?: string): Promise<Release> {
+    const { current } = this.history;
+    const containers = serviceContainers(cluster);
+    if (current && runsRelease(containers, current)) return current;
+    const release = await record(cluster, this.history, this.#number, commit);
+    await this.history.pruneImages(containers.flatMap(({ spec }) => spec?.image ?? []));
+    return release;
+  }
+}
+
+/** Whether a deploy that failed or was interrupted has left the container. */
+function isUnfinished({ spec }: FoundContainer, { releases }: History): boolean {
+  return (spec?.release ?? 0) > (releases[0]?.number ?? 0);
+}
+
+export function isUpToDate(container: FoundContainer, { spec, imageId = '' }: Wanted): boolean {
+  return differences(container, { spec, imageId }).length === 0;
+}
+
+async function record(
+  cluster: Cluster,
+  history: History,
+  number: number,
+  commit: string | undefined,
+): Promise<Release> {
+  const { current } = history;
+  const containers = releasedContainers(serviceContainers(cluster));
+  const described = serviceKeys(containers).map(async (key): Promise<ReleasedService[]> => {
+    const own = containersOf(key, containers).sort((a, b) => b.createdAt.getTime() - a.createdAt.getTime());
+    const [newest] = own;
+    if (!newest?.spec) return [];
+    const known = current?.services.find((each) => isSameService(each, key) && isAsReleased(newest, each));
+    if (known) return [{ ...known, count: countOf(own) }];
+    const image = await keepSource(newest, newest.spec.image, cluster);
+    return [
+      { ...key, count: countOf(own), spec: { release: number, ...newest.spec }, ...(image && { image }) },
+    ];
+  });
+  const services = (await Promise.all(described)).flat();
+  const secrets = await collectSecrets(
+    services.map(({ spec }) => spec),
+    new Map(),
+    containers,
+    cluster.engine,
+  );
+  const release = {
+    number,
+    createdAt: new Date().toISOString(),
+    ...(commit !== undefined && { commit }),
+    ...(current && { previous: current.number }),
+    changes: releaseChanges(current?.services ?? [], services),
+    services,
+    secrets: Object.fromEntries([...secrets].map(([version, text]) => [version, text.toString('base64')])),
+  };
+  await history.add(release);
+  return release;
+}
+
+/**
+ * Tags the image that a container runs, so that a rollback needs no build. The original is kept rather than the wrapped
+ * image, which is larger and has the runtime of its time.
+ */
+async function keepSource(
+  container: FoundContainer,
+  named: string,
+  { name, engine }: Cluster,
+): Promise<string | undefined> {
+  const source = (await runsSource(container, named, engine)) ? named : container.imageId;
+  const content = await engine.imageContent(source);
+  if (!content) return undefined;
+  const tag = releaseName(name, content.digest);
+  if (source !== tag) await engine.tagImage(source, tag);
+  return tag;
+}

@@ -1,0 +1,104 @@
+/** A release, as the history stores it. */
+import { isDeepStrictEqual } from 'node:util';
+import * as v from 'valibot';
+import { differences, type FoundContainer, type Spec } from '../../model/container.ts';
+import { specSchema } from '../../model/labels.ts';
+import { containersOf, isSameService, type ServiceKey, serviceKeys } from '../converge/target.ts';
+
+export interface ReleasedService extends ServiceKey {
+  readonly count: number;
+  /** Its `release` is the number of the release that last changed the service. */
+  readonly spec: Spec;
+  /** The `releaseName` of its image, which stays valid when `spec.image` moves; undefined if the image was gone. */
+  readonly image?: string;
+}
+
+/** The services of a cluster after a deploy. */
+export interface Release {
+  readonly number: number;
+  /** ISO 8601. */
+  readonly createdAt: string;
+  /** The Git commit, followed by `+` if there were uncommitted changes. */
+  readonly commit?: string;
+  /** The release that it replaced. */
+  readonly previous?: number;
+  /** What changed from that one. It never includes the value of a variable, a setting or a secret. */
+  readonly changes: readonly string[];
+  readonly services: readonly ReleasedService[];
+  /** Maps the version IDs of secrets to their contents in base64. */
+  readonly secrets: Readonly<Record<string, string>>;
+}
+
+export const releaseFile: v.GenericSchema<string, Release> = v.pipe(
+  v.string(),
+  v.parseJson(),
+  v.object({
+    number: v.number(),
+    createdAt: v.string(),
+    commit: v.exactOptional(v.string()),
+    previous: v.exactOptional(v.number()),
+    changes: v.array(v.string()),
+    services: v.array(
+      v.object({
+        service: v.string(),
+        role: v.picklist(['backend', 'plain']),
+        count: v.number(),
+        spec: specSchema,
+        image: v.exactOptional(v.string()),
+      }),
+    ),
+    secrets: v.record(v.string(), v.string()),
+  }),
+);
+
+/** Jobs have done their work, so they are not part of a release. */
+export function releasedContainers(containers: readonly FoundContainer[]): FoundContainer[] {
+  return containers.filter(({ spec }) => spec !== undefined && !spec.isJob);
+}
+
+/** Whether a container is as a release recorded it. A rollback may have given it the image's release name. */
+export function isAsReleased({ spec }: FoundContainer, released: ReleasedService): boolean {
+  if (!spec || (spec.image !== released.spec.image && spec.image !== released.image)) return false;
+  const { image, release } = released.spec;
+  return isDeepStrictEqual({ release, ...spec, image }, released.spec);
+}
+
+/**
+ * Whether the containers run exactly a release, regardless of their number.
+ *
+ * @param role compares only the services of this role
+ */
+export function runsRelease(
+  containers: readonly FoundContainer[],
+  { services }: Release,
+  role?: ServiceKey['role'],
+): boolean {
+  const hasRole = (each: ServiceKey) => role === undefined || each.role === role;
+  const released = services.filter(hasRole);
+  const running = serviceKeys(releasedContainers(containers)).filter(hasRole);
+  return (
+    running.length === released.length &&
+    released.every((service) => {
+      const own = containersOf(service, containers);
+      return own.length > 0 && own.every((each) => isAsReleased(each, service));
+    })
+  );
+}
+
+/** Describes each service that differs between two releases. */
+export function releaseChanges(
+  before: readonly ReleasedService[],
+  after: readonly ReleasedService[],
+): string[] {
+  const changed = after.flatMap((service) => {
+    const old = before.find((each) => isSameService(each, service));
+    if (!old) return [`${service.service}: created`];
+    const reasons = differences(
+      { spec: old.spec, imageId: old.image ?? '' },
+      { spec: service.spec, imageId: service.image ?? '' },
+    );
+    return reasons.length > 0 ? [`${service.service}: ${reasons.join(', ')}`] : [];
+  });
+  const removed = before.filter((old) => !after.some((each) => isSameService(each, old)));
+  return [...changed, ...removed.map(({ service }) => `${service}: removed`)];
+}

@@ -1,0 +1,116 @@
+/** Plans the return of a cluster to a release. */
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { FoundContainer } from '../../model/container.ts';
+import { CliError } from '../../model/errors.ts';
+import { volumeSource } from '../../model/mounts.ts';
+import { releaseName } from '../../model/release-name.ts';
+import { countOf, planChanges } from '../converge/changes.ts';
+import type { Convergence } from '../converge/converge.ts';
+import { runningImageId, runsSource } from '../converge/running-image.ts';
+import {
+  containersOf,
+  isSameService,
+  type ServiceTarget,
+  serviceContainers,
+  serviceKeys,
+} from '../converge/target.ts';
+import { isAsReleased, type Release, type ReleasedService, releasedContainers } from './release.ts';
+
+export interface Restoration extends Convergence {
+  /** Explains each plain container that stays as it is. */
+  readonly notes: readonly string[];
+}
+
+/**
+ * The number of nodes is not part of a release, so each service keeps its own. A plain container with data is never
+ * removed or given another image: an older database may not be able to read what a newer one has written.
+ *
+ * @param counts the containers that determine the number of nodes
+ * @throws CliError `IMAGE_ABSENT`
+ */
+export async function planRestoration(
+  release: Release,
+  cluster: Cluster,
+  counts: readonly FoundContainer[] = serviceContainers(cluster),
+): Promise<Restoration> {
+  const containers = releasedContainers(serviceContainers(cluster));
+  const stateful = containers.filter(
+    ({ role, mounts }) => role === 'plain' && mounts.some(({ isWritable }) => isWritable),
+  );
+  const kept = new Set(stateful);
+  const targets: ServiceTarget[] = [];
+  for (const released of release.services) {
+    const holders = stateful.filter((container) => holdsDataOf(container, released));
+    const isSameImage = await Promise.all(
+      holders.map(
+        (each) => isAsReleased(each, released) || runsSource(each, released.image ?? '', cluster.engine),
+      ),
+    );
+    if (isSameImage.includes(false)) continue;
+    for (const holder of holders) kept.delete(holder);
+    const existing = containersOf(released, counts);
+    const count = existing.length > 0 ? countOf(existing) : released.count;
+    targets.push({ ...(await withImage(released, release, containers, cluster)), count, dependsOn: [] });
+  }
+  const staying = serviceKeys([...kept]);
+  const obsolete = serviceKeys(containers).filter(
+    (key) => ![...targets, ...staying].some((each) => isSameService(each, key)),
+  );
+  return {
+    targets,
+    changes: planChanges(targets, obsolete, containers),
+    balancers: undefined,
+    secrets: new Map(
+      Object.entries(release.secrets).map(([version, text]) => [version, Buffer.from(text, 'base64')]),
+    ),
+    runsHooks: false,
+    notes: staying
+      .filter((key) => !targets.some((each) => isSameService(each, key)))
+      .map(
+        ({ service }) =>
+          `${service} has data, so it stays as it is, although release ${release.number} did not have its image.`,
+      ),
+  };
+}
+
+/** The service may have been renamed since. */
+function holdsDataOf({ service, mounts }: FoundContainer, released: ReleasedService): boolean {
+  if (service === released.service) return true;
+  const sources = Object.values(released.spec.volumes ?? {}).map(volumeSource);
+  return (
+    released.role === 'plain' &&
+    mounts.some(({ source, isWritable }) => isWritable && sources.includes(source))
+  );
+}
+
+async function withImage(
+  released: ReleasedService,
+  { number }: Release,
+  containers: readonly FoundContainer[],
+  { name, engine }: Cluster,
+): Promise<Pick<ServiceTarget, 'service' | 'role' | 'spec' | 'imageId'>> {
+  const { service, role, spec, image } = released;
+  const running = containersOf(released, containers).find((each) => isAsReleased(each, released));
+  if (running?.spec) return { service, role, spec: running.spec, imageId: running.imageId };
+  // The original name is easier to read, but it may have moved to another build.
+  const named = await engine.imageContent(spec.image);
+  if (named && releaseName(name, named.digest) === image) {
+    return {
+      service,
+      role,
+      spec,
+      imageId: await runningImageId(containersOf(released, containers), spec.image, engine),
+    };
+  }
+  if (image !== undefined && (await engine.imageId(image)) !== undefined) {
+    return { service, role, spec: { ...spec, image }, imageId: undefined };
+  }
+  throw new CliError(
+    'IMAGE_ABSENT',
+    `the image of ${service} in release ${number} was removed from the engine`,
+    {
+      advice:
+        'Check out that version and deploy it. `docker image prune --all` removes the images of earlier releases.',
+    },
+  );
+}
