@@ -22,7 +22,11 @@ it.each([[['--entrypoint', '']], [['--entrypoint=']]])('%j is an empty entrypoin
   expect(await valuesOf('up', ...words, '--', 'sh')).toMatchObject({ entrypoint: '', command: ['sh'] });
 });
 
-it.each(commands.map(commandName).filter((name) => name !== 'up'))(
+it.each(['-T', '--no-tty'])('`exec` takes %s', async (flag) => {
+  expect(await valuesOf('exec', flag, 'web', '--', 'sh')).toMatchObject({ target: 'web', 'no-tty': true });
+});
+
+it.each(commands.map(commandName).filter((name) => !['up', 'run', 'exec'].includes(name)))(
   '`%s` rejects words after --',
   async (name) => {
     await expect(valuesOf(name, '--', 'sleep', '9')).rejects.toThrow('takes nothing after --');
