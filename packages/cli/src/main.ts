@@ -1,4 +1,5 @@
 /** Connects `rollcall` to the process's signals, streams and exit code. */
+import { isatty } from 'node:tty';
 import { fileURLToPath } from 'node:url';
 import { rollcall } from './cli.ts';
 import { EXIT } from './model/errors.ts';
@@ -32,5 +33,7 @@ const code = await rollcall(process.argv.slice(2), {
   // The Docker client is slow to load, so it is imported on demand.
   connect: async () => await (await import('./engine/connect.ts')).connect(),
 });
+// Node crashes at exit when it cannot restore a terminal that has hung up.
+if (process.stdin.isTTY && !isatty(0)) process.removeAllListeners('SIGHUP').kill(process.pid, 'SIGHUP');
 // Pending calls of an interrupted command would otherwise keep the process alive.
 process.exit(code);

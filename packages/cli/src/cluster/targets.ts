@@ -2,10 +2,9 @@
 import { didYouMean } from '../model/closest.ts';
 import { displayName, type FoundContainer } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
-import { plainContainers } from '../model/labels.ts';
-import type { TemplateContainer } from '../model/nodes.ts';
-import type { Cluster } from './cluster.ts';
-import { findTemplate, nodeNamed } from './lookup.ts';
+import { newest, type TemplateContainer } from '../model/nodes.ts';
+import { allContainers, type Cluster } from './cluster.ts';
+import { nodeNamed } from './lookup.ts';
 
 /**
  * Returns the containers of the service with this name, or else the node with this name.
@@ -13,7 +12,7 @@ import { findTemplate, nodeNamed } from './lookup.ts';
  * @throws CliError `SERVICE_UNKNOWN`
  */
 export function findTargets(cluster: Cluster, name: string): [FoundContainer, ...FoundContainer[]] {
-  const all = [...cluster.containers, ...plainContainers(cluster)];
+  const all = allContainers(cluster);
   const [first = nodeNamed(all, name), ...more] = all.filter(({ service }) => service === name);
   if (first) return [first, ...more];
   const names = targetNames(cluster);
@@ -22,7 +21,7 @@ export function findTargets(cluster: Cluster, name: string): [FoundContainer, ..
 }
 
 export function targetNames(cluster: Cluster): string[] {
-  const all = [...cluster.containers, ...plainContainers(cluster)];
+  const all = allContainers(cluster);
   return [...new Set([...all.flatMap(({ service }) => service ?? []), ...all.map(displayName)])];
 }
 
@@ -46,11 +45,15 @@ export function findRunningTarget(cluster: Cluster, name: string): FoundContaine
 }
 
 /**
- * Returns the container whose spec a one-off container of a service gets.
+ * Returns the newest container of a service, whose image and spec a one-off container gets.
  *
- * @throws CliError `SERVICE_UNKNOWN`
+ * @throws CliError `SERVICE_UNKNOWN`, `USAGE`
  */
-export function findRunTemplate(cluster: Cluster, service: string): TemplateContainer {
-  const plain = plainContainers(cluster).find((each) => each.service === service);
-  return plain?.spec ? { ...plain, spec: plain.spec } : findTemplate(cluster, service);
+export function findRunTemplate(cluster: Cluster, name: string): TemplateContainer {
+  const targets = findTargets(cluster, name);
+  const template = newest(targets.filter(({ service, spec }) => service === name && !spec?.app));
+  if (template) return template;
+  throw new CliError('USAGE', `${name} is not a service whose containers Rollcall starts`, {
+    advice: `To use its running container, run \`rollcall exec ${name} -- COMMAND\`.`,
+  });
 }

@@ -1,7 +1,7 @@
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { rollcall } from '../cli.ts';
 import { readData } from '../deploy/init/yaml-text.ts';
 
@@ -9,8 +9,13 @@ let directory: string;
 beforeEach(async () => {
   directory = join(await mkdtemp(join(tmpdir(), 'rollcall-init-')), 'My Shop');
   await mkdir(directory);
+  // These tests must not depend on whether Compose is installed.
+  vi.stubEnv('PATH', directory);
 });
-afterEach(() => rm(dirname(directory), { recursive: true }));
+afterEach(async () => {
+  vi.unstubAllEnvs();
+  await rm(dirname(directory), { recursive: true });
+});
 
 const write = (name: string, content: string | Buffer) => writeFile(join(directory, name), content);
 const read = (name = 'compose.yaml') => readFile(join(directory, name), 'utf8');
@@ -28,6 +33,7 @@ it('writes a file for a Dockerfile, and warns about a .env in the image', async 
   await write('.env', 'TOKEN=secret\n');
   const { text } = await init('--host', 'deploy@example.com', '--route', 'example.com', '--https');
   expect(text).toContain('Add the line .env to .dockerignore.');
+  expect(text).toMatch(/Left to change before you deploy:\n {2}Docker Compose 2 or newer is required/);
   expect(await read()).toBe(`name: myshop
 services:
   web:

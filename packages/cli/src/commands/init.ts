@@ -1,7 +1,11 @@
 import { relative } from 'node:path';
+import * as v from 'valibot';
+import { engineHost } from '../deploy/app/file/extension.ts';
+import { initAppFile } from '../deploy/init/init.ts';
+import { remainingProblems } from '../deploy/init/remaining-problems.ts';
 import { CliError } from '../model/errors.ts';
 import { NO_PORT } from '../model/service-variables.ts';
-import { asTyped } from '../output/text.ts';
+import { asTyped, createPaint, list } from '../output/text.ts';
 import { clusterOptions, routes, target } from './options/common-options.ts';
 import { onOrOff, single } from './options/options.ts';
 import { defineCommand } from './parser/command.ts';
@@ -21,10 +25,7 @@ export const init = defineCommand({
       placeholder: 'USER@HOST',
       defaultText: 'the engine that `docker` uses',
       allowed: 'USER@HOST, or an address such as ssh://deploy@example.com:2222',
-      read: (text) => {
-        const address = text.includes('://') ? text : `ssh://${text}`;
-        return /^(ssh|tcp|unix):\/\/\S+$/.test(address) && URL.canParse(address) ? address : undefined;
-      },
+      read: (text) => (v.is(engineHost, text) && v.parse(engineHost, text)) || undefined,
     }),
     https: onOrOff({ description: 'Serve all hosts over HTTPS, with automatic certificates' }),
     service: target({
@@ -55,8 +56,6 @@ export const init = defineCommand({
         `--route cannot be used with --port ${NO_PORT}: a worker serves no requests`,
       );
     }
-    // The YAML library is slow to load, so it is imported on demand.
-    const { initAppFile } = await import('../deploy/init/init.ts');
     const options = { ...values, files: values.file, route: values.route?.join(', ') };
     const { path, isNew, changes, warnings } = await initAppFile(directory, options);
     const file = relative(directory, path);
@@ -64,6 +63,8 @@ export const init = defineCommand({
       changes.length === 0 ? `${file} needs no changes` : `${isNew ? 'Created' : 'Updated'} ${file}:`;
     stdout.write([headline, ...changes.map((change) => `  ${change}`), ''].join('\n'));
     for (const warning of warnings) progress.warn(warning);
+    const problems = await remainingProblems(values.file, host);
+    stdout.write(list('Left to change before you deploy:', problems, createPaint(stdout)));
     const deploy = ['rollcall deploy', ...values.file.map((each) => `-f ${each}`)].join(' ');
     stdout.write(asTyped(`Next, review ${file} and run \`${deploy}\`.\n`));
   },

@@ -46,7 +46,7 @@ export const restart = defineCommand({
 /**
  * A node that the user has stopped is only selected by its own name.
  *
- * @throws CliError `NODE_DOWN`, `SERVICE_UNKNOWN`
+ * @throws CliError `NODE_DOWN`, `SERVICE_UNKNOWN`, `USAGE`
  */
 function selectTargets(cluster: Cluster, name: string | undefined): FoundContainer[] {
   const candidates = name === undefined ? cluster.containers.filter(isScalable) : findTargets(cluster, name);
@@ -54,6 +54,11 @@ function selectTargets(cluster: Cluster, name: string | undefined): FoundContain
   if (app) {
     throw new CliError('USAGE', `${name} includes the container ${app.name}, which Rollcall did not start`, {
       advice: `Restart it with \`docker restart ${app.name}\`, then run \`rollcall add ${app.name}\`.`,
+    });
+  }
+  if (candidates.some(({ spec }) => spec?.isJob)) {
+    throw new CliError('USAGE', `${name} is a job, which runs to completion during a deploy`, {
+      advice: `To run it now, use \`rollcall run ${name} -- COMMAND\`.`,
     });
   }
   const isNamed = (each: FoundContainer) => each.node === name || each.role === 'plain';

@@ -17,7 +17,7 @@ export function newestNode(
   return newest(serviceNodes(containers, service));
 }
 
-function newest(containers: readonly FoundContainer[]): TemplateContainer | undefined {
+export function newest(containers: readonly FoundContainer[]): TemplateContainer | undefined {
   return containers
     .flatMap((each) => (each.spec ? [{ ...each, spec: each.spec }] : []))
     .sort((a, b) => b.createdAt.getTime() - a.createdAt.getTime())[0];

@@ -85,6 +85,10 @@ const writtenMounts = v.object({
  * @throws CliError `APP_FILE_INVALID`
  */
 export async function rejectLocalMounts(app: App, project: Project): Promise<void> {
+  project.reject(await localMountProblems(app, project));
+}
+
+export async function localMountProblems(app: App, project: Project): Promise<Problem[]> {
   const isRelative = (source: string) =>
     /^[.~]/.test(source) || (!posix.isAbsolute(source) && win32.isAbsolute(source));
   const reason = (source: string) =>
@@ -103,7 +107,7 @@ export async function rejectLocalMounts(app: App, project: Project): Promise<voi
       );
     }
   }
-  project.reject(problems);
+  return problems;
 }
 
 function hasBindMount({ spec }: AppService): boolean {

@@ -1,9 +1,8 @@
 /** Adds Rollcall's keys to the text of a Compose file. */
 import { isDeepStrictEqual } from 'node:util';
+import { EXTENSION } from '../app/file/extension.ts';
 import type { NodeChoice } from './choose-nodes.ts';
 import { commentOut, type Path, prependValue, readData, scalarText, setValue } from './yaml-text.ts';
-
-const EXTENSION = 'x-rollcall';
 
 export interface Additions {
   /** The project name, for a file that has none. */

@@ -1,6 +1,6 @@
+import { allContainers } from '../../cluster/cluster.ts';
 import { collectSecrets } from '../../cluster/secrets.ts';
 import type { DesiredContainer, OneOff } from '../../model/container.ts';
-import { plainContainers } from '../../model/labels.ts';
 import type { DeployContext } from '../context.ts';
 import { create } from '../reconcile/lifecycle.ts';
 import { requireRunnable } from '../reconcile/require-runnable.ts';
@@ -15,9 +15,8 @@ export async function createOneOff(
   container: DesiredContainer & { readonly oneOff: OneOff },
   context: DeployContext,
 ): Promise<string> {
-  const { engine, containers } = context;
+  const { engine } = context;
   await requireRunnable([container.spec], engine);
-  const holders = [...containers, ...plainContainers(context)];
-  const secrets = await collectSecrets([container.spec], context.secrets, holders, engine);
+  const secrets = await collectSecrets([container.spec], context.secrets, allContainers(context), engine);
   return await create(container, { ...context, secrets, keyFile: undefined, renewsVolumes: true });
 }

@@ -1,14 +1,11 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { collectSecrets } from '../../cluster/secrets.ts';
 import type { FoundContainer } from '../../model/container.ts';
-import { CliError } from '../../model/errors.ts';
 import type { DeployContext } from '../context.ts';
+import { untilPlainReady } from '../plain/ready.ts';
 import { stop } from '../reconcile/lifecycle.ts';
 import { apply, requireFreeNames } from '../reconcile/reconcile.ts';
 import { stepSpecs } from '../reconcile/steps.ts';
 import { planRestart, type RestartPacing } from './plan.ts';
-
-const POLL_MS = 200;
 
 /** Restarts containers with their images and specs. Nodes are replaced, and plain containers stop and start. */
 export async function restart(
@@ -27,22 +24,10 @@ export async function restart(
 }
 
 async function restartPlain(container: FoundContainer, context: DeployContext): Promise<void> {
-  const { engine, progress, signal, readyTimeoutMs } = context;
-  const { id, node, name } = container;
-  signal.throwIfAborted();
+  context.signal.throwIfAborted();
   // An interruption is not checked for between these two steps, because it would leave the container stopped.
   await stop(container, context);
-  await engine.start(id);
-  progress.done(node, 'restarted');
-  const deadline = performance.now() + readyTimeoutMs;
-  while (((await engine.health(id))?.status ?? 'healthy') !== 'healthy') {
-    if (performance.now() > deadline) {
-      throw new CliError('NOT_READY', `${node} did not become healthy within ${readyTimeoutMs / 1000} s`, {
-        advice: `See \`docker logs ${name}\`.`,
-      });
-    }
-    progress.waiting(`${node} to become healthy`);
-    await sleep(POLL_MS, undefined, { signal });
-  }
-  progress.end();
+  await context.engine.start(container.id);
+  context.progress.done(container.node, 'restarted');
+  await untilPlainReady(container, false, context);
 }
