@@ -49,7 +49,7 @@ export class ContainerdHost {
   private constructor(container: TestContainer, compose: string) {
     this.#container = container;
     this.#compose = compose;
-    this.client = dockerAt({ DOCKER_HOST: this.#address });
+    this.client = dockerAt({ DOCKER_HOST: this.address });
   }
 
   /** Where this machine reaches port 8080 of the host. */
@@ -80,7 +80,8 @@ export class ContainerdHost {
     return await this.#run(this.#compose, args);
   }
 
-  get #address(): string {
+  /** For DOCKER_HOST on this machine. */
+  get address(): string {
     return `tcp://127.0.0.1:${this.#container.port(ENGINE_PORT)}`;
   }
 
@@ -88,7 +89,7 @@ export class ContainerdHost {
     const plugins = dirname(this.#compose);
     const env = {
       ...process.env,
-      DOCKER_HOST: this.#address,
+      DOCKER_HOST: this.address,
       // `rollcall` finds the same Compose: as a plugin of docker, or by itself where there is no docker.
       DOCKER_CONFIG: dirname(plugins),
       PATH: [plugins, process.env['PATH']].join(delimiter),

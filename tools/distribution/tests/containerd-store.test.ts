@@ -3,6 +3,9 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { AMPLE_TIME, request, Stage, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { connect, connectTo } from '../../../packages/cli/src/engine/connect.ts';
+import { shipImage } from '../../../packages/cli/src/images/ship/ship.ts';
+import { recordedProgress } from '../../../packages/cli/src/model/test-progress.ts';
 import { ContainerdHost } from './containerd-host.ts';
 
 const OWN_IMAGES = ['haproxy', 'webapp', 'sidecar', 'runtime'].map((name) => `rollcall/${name}:latest`);
@@ -210,6 +213,26 @@ it('warns when it wraps an image of another architecture', async () => {
   const dockerfile = 'FROM scratch\nCOPY Dockerfile /app\nEXPOSE 80\nCMD ["/app"]\n';
   await host.build('foreign', dockerfile, '--platform', `linux/${foreign}`);
   expect(await host.rollcall('wrap', 'foreign')).toContain(`Warning: foreign is built for ${foreign}`);
+});
+
+it('exchanges only missing layers with another engine, unless it has them in another compression', async () => {
+  const [own, containerd] = await Promise.all([connect(), connectTo(host.address)]);
+  const progress = recordedProgress();
+  const ship = async (name: string, from = own, to = containerd) => {
+    await shipImage({ from, to, id: (await from.imageId(name)) ?? '', name, title: 'it' }, { progress });
+    expect(await to.imageContent(name)).toEqual(await from.imageContent(name));
+    return progress.lines.at(-1);
+  };
+  const base = `${stage.id}-base`;
+  stage.ownImage(base);
+  await host.build(base, `FROM scratch\nCOPY Dockerfile /${stage.id}\n`);
+  expect(await ship(base, containerd, own)).toContain('1 of 1 layer,');
+  const first = await stage.image('first', `FROM ${base}\nWORKDIR /first\n`);
+  expect(await ship(first)).toContain('2 of 2 layers');
+  const second = await stage.image('second', `FROM ${first}\nWORKDIR /second\n`);
+  expect(await ship(second)).toContain('1 of 3 layers');
+  // A build needs the files of every layer.
+  await host.build('third', `FROM ${second}\nWORKDIR /third\n`);
 });
 
 it('saves and loads its images', async () => {

@@ -87,6 +87,28 @@ describe('connecting', () => {
     await expect(findEngine()).rejects.toThrow('ssh cannot be started');
   });
 
+  test('gives the command that installs Docker on a server without it', async () => {
+    await server.shell('mv /usr/bin/docker /docker');
+    onTestFinished(async () => void (await server.shell('mv /docker /usr/bin/docker')));
+    await expect(findEngine()).rejects.toMatchObject({
+      message: expect.stringContaining('Docker is not installed on the server'),
+      advice: [
+        'Install it:',
+        expect.stringContaining("ssh -t server 'curl -fsSL https://get.docker.com | sh"),
+      ],
+    });
+  });
+
+  test('gives the command that lets a user access Docker', async () => {
+    await server.shell(
+      'useradd -m -p "*" deploy && cp -r /root/.ssh /home/deploy && chown -R deploy /home/deploy/.ssh',
+    );
+    vi.stubEnv('DOCKER_HOST', 'ssh://deploy@server');
+    await expect(findEngine()).rejects.toMatchObject({
+      advice: expect.arrayContaining(["  ssh -t deploy@server 'sudo usermod -aG docker $USER'"]),
+    });
+  });
+
   test('reports output from the remote shell', async () => {
     await server.shell('echo "echo Welcome" > /root/.bashrc');
     onTestFinished(async () => void (await server.shell('rm /root/.bashrc')));
@@ -154,6 +176,19 @@ describe('the client', () => {
     await server.disconnectAll();
     await failure;
     expect(String(await docker.ping())).toBe('OK');
+  });
+
+  test('fails an exec whose output is cut off', async () => {
+    const container = connect().getContainer(idle);
+    const exec = await container.exec({
+      Cmd: ['sh', '-c', 'echo begun; sleep infinity'],
+      AttachStdout: true,
+    });
+    const lines = linesOf(await exec.start({}));
+    expect((await lines.next()).value?.text).toBe('begun');
+    const failure = expect(lines.next()).rejects.toMatchObject({ name: 'SshError' });
+    await server.disconnectAll();
+    await failure;
   });
 
   test('does not keep a process alive, and leaves no connection or file behind', async () => {
