@@ -23,9 +23,9 @@ import {
   type InspectedContainer,
   type InspectedImage,
 } from './image-content.ts';
-import { isUnpublished } from './image-origin.ts';
+import { findOrigin } from './image-origin.ts';
 import { hasRuntime } from './image-runtime.ts';
-import type { ImageContent, ImageStore, ListedImage } from './image-store.ts';
+import type { ImageContent, ImageOrigin, ImageStore, ListedImage } from './image-store.ts';
 import { recoverImage } from './recover-image.ts';
 import type { Recipe } from './wrap-recipe.ts';
 
@@ -122,9 +122,9 @@ export class DockerImageStore implements ImageStore {
     await this.#follow(`push ${reference}`, pushImage(this.docker, reference));
   }
 
-  async isImageUnpublished(name: string): Promise<boolean> {
+  async imageOrigin(name: string): Promise<ImageOrigin | undefined> {
     const found = await this.#image(name);
-    return found !== undefined && (await isUnpublished(this.docker, name, found));
+    return found && (await findOrigin(this.docker, name, found));
   }
 
   async isImageComplete(name: string): Promise<boolean> {

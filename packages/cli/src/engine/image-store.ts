@@ -24,6 +24,9 @@ export interface ImageContent {
   readonly architecture: string;
 }
 
+/** A `local` image was built or loaded, and is in no registry. It is `unknown` if only the registry could tell, and fails to. */
+export type ImageOrigin = 'registry' | 'local' | 'unknown';
+
 /** The images of an engine. The methods throw as those of `Engine` do. */
 export interface ImageStore {
   /** The ID of an image; undefined where the engine does not have it. */
@@ -64,8 +67,8 @@ export interface ImageStore {
   pullImage(reference: string, onProgress: (event: ProgressEvent) => void, platform?: string): Promise<void>;
   /** Pushes one tag to its registry. */
   pushImage(reference: string): Promise<void>;
-  /** Whether an image was built or loaded on this engine, and is known to be in no registry. */
-  isImageUnpublished(name: string): Promise<boolean>;
+  /** This may contact the image's registry. Undefined if the engine does not have the image. */
+  imageOrigin(name: string): Promise<ImageOrigin | undefined>;
   /** Whether the engine has the files of all of an image's layers. The containerd store accepts an image without them. */
   isImageComplete(name: string): Promise<boolean>;
   /** The digests of the uncompressed layers of each image, the base layer first. */

@@ -111,3 +111,21 @@ describe('an image of Rollcall', () => {
     expect(await ownImage(engine, webapp, host)).toBe('old');
   });
 });
+
+describe('a server that lacks an image', () => {
+  it.each([
+    ['has another architecture', { architecture: 'arm64', version: VERSION }],
+    ['has another version that cannot be replaced', { architecture: 'amd64', version: '0.0.1' }],
+  ])('does not get it from a local engine that %s', async (_, { architecture, version }) => {
+    const server = { ...engineWith({}).engine, host: 'ssh://server', architecture: async () => 'amd64' };
+    const local = {
+      ...engineWith({ [webapp]: image('local', version) }).engine,
+      architecture: async () => architecture,
+      imageContent: async () => ({ digest: 'local', architecture }),
+    };
+    await expect(ownImage(server, webapp, { ...host, connect: async () => local })).rejects.toMatchObject({
+      code: 'IMAGE_ABSENT',
+      message: expect.stringContaining('ssh://server'),
+    });
+  });
+});

@@ -13,10 +13,16 @@ it.each<[string, Partial<ImageFacts>, ImageRoute]>([
   ['a published local image', { local: one }, 'pull-or-ship'],
   ['the same, if it is never pulled', { local: one, pull: 'never' }, 'ship'],
   ['the same, of another architecture', { local: arm }, 'pull'],
-  ['a changed local build', { present: one, local: two, isUnpublished: true, pull: 'always' }, 'ship'],
-  ['an unchanged local build', { present: one, local: one, isUnpublished: true, pull: 'always' }, 'keep'],
-  ['a local build of another architecture', { local: arm, isUnpublished: true }, 'wrong-architecture'],
+  ['a changed local build', { present: one, local: two, origin: 'local', pull: 'always' }, 'ship'],
+  ['an unchanged local build', { present: one, local: one, origin: 'local', pull: 'always' }, 'keep'],
+  ['a local build of another architecture', { local: arm, origin: 'local' }, 'wrong-architecture'],
+  ['a local image of unknown origin', { local: one, origin: 'unknown' }, 'ship'],
+  [
+    'the same, if the server has one',
+    { present: two, local: one, origin: 'unknown', pull: 'always' },
+    'keep',
+  ],
 ])('routes %s', (_, facts, route) => {
-  const nothing = { present: undefined, local: undefined, isUnpublished: false };
+  const nothing = { present: undefined, local: undefined, origin: undefined };
   expect(chooseRoute({ pull: 'missing', architecture: 'amd64', ...nothing, ...facts })).toBe(route);
 });

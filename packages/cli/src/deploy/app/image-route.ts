@@ -1,5 +1,5 @@
 /** Decides how an image that the file does not build reaches the cluster's engine. */
-import type { ImageContent } from '../../engine/image-store.ts';
+import type { ImageContent, ImageOrigin } from '../../engine/image-store.ts';
 
 export type PullPolicy = 'missing' | 'always' | 'never';
 
@@ -11,17 +11,18 @@ export interface ImageFacts {
   readonly present: ImageContent | undefined;
   /** The image on the engine that `docker` uses, which may be the cluster's. */
   readonly local: ImageContent | undefined;
-  /** Whether the local image is in no registry. A pull would then fetch a stranger's image of that name. */
-  readonly isUnpublished: boolean;
+  /** The origin of the local image. Unless that is a registry, a pull could fetch a stranger's image of that name. */
+  readonly origin: ImageOrigin | undefined;
 }
 
 export type ImageRoute = 'keep' | 'ship' | 'pull' | 'pull-or-ship' | 'absent' | 'wrong-architecture';
 
-export function chooseRoute({ pull, architecture, present, local, isUnpublished }: ImageFacts): ImageRoute {
+export function chooseRoute({ pull, architecture, present, local, origin }: ImageFacts): ImageRoute {
   const canShip = local?.architecture === architecture;
   const shipping = canShip ? 'ship' : 'wrong-architecture';
-  if (local && isUnpublished) return local.digest === present?.digest ? 'keep' : shipping;
-  if (present) return pull === 'always' ? 'pull' : 'keep';
-  if (pull === 'never') return local ? shipping : 'absent';
+  const mayPull = pull !== 'never' && origin !== 'unknown';
+  if (origin === 'local') return local?.digest === present?.digest ? 'keep' : shipping;
+  if (present) return mayPull && pull === 'always' ? 'pull' : 'keep';
+  if (!mayPull) return local ? shipping : 'absent';
   return canShip ? 'pull-or-ship' : 'pull';
 }

@@ -38,8 +38,13 @@ export async function prepareNamedImage(
   const pull = isLocalName(name) ? 'never' : wanted.pull;
   // The check may contact the registry, so it is skipped where it cannot change the route.
   const isRelevant = local !== undefined && (local.digest !== present?.digest || pull === 'always');
-  const isUnpublished = isRelevant && (await from.isImageUnpublished(name));
-  const route = chooseRoute({ pull, architecture, present, local, isUnpublished });
+  const origin = isRelevant ? await from.imageOrigin(name) : undefined;
+  if (origin === 'unknown') {
+    host.progress.warn(
+      `${name} is not pulled or replaced, because its registry did not confirm the local image.`,
+    );
+  }
+  const route = chooseRoute({ pull, architecture, present, local, origin });
   const ship = () => shipImage({ from, to: engine, id: onLocal?.id ?? name, name, title: name }, host);
   switch (route) {
     case 'keep':
