@@ -17,3 +17,9 @@ it.each([
   { ExposedPorts: { '80/tcp': {} } },
   { Labels: { a: '' } },
 ])('changes with %j', (config) => expect(digest(config)).not.toBe(digest({})));
+
+it('differs between images that the engine reports nothing about', () => {
+  const incomplete = (Id: string) =>
+    contentDigest({ Id, Architecture: '', RootFS: {}, Config: {} } as InspectedImage);
+  expect(incomplete('sha256:1')).not.toBe(incomplete('sha256:2'));
+});

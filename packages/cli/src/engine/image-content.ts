@@ -31,7 +31,9 @@ const SETTINGS = [
  * A digest of what an image gives to its containers: platform, layers and configuration. It is the same on every engine,
  * although their versions differ in the order of keys and in whether they report empty values.
  */
-export function contentDigest({ Architecture, RootFS, Config }: InspectedImage): string {
+export function contentDigest({ Id, Architecture, RootFS, Config }: InspectedImage): string {
+  // The containerd store reports nothing about an incomplete image, so all of those would look the same.
+  if (Architecture === '') return Id.replace('sha256:', '');
   const settings: Record<string, unknown> = { ...Config };
   // The wrap label has IDs, and Compose's labels only record which version built the image for which service.
   const labels = Object.entries(Config?.Labels ?? {}).filter(

@@ -29,20 +29,23 @@ export async function prepareBuiltImage(
   });
   if ((await engine.imageId(name)) !== undefined) return { name, config };
   if (builder === engine) return pending(undefined, () => engine.tagImage(id, name));
-  if (namesRegistry(image)) {
-    return pending(`push and pull ${image}`, () =>
-      sendThroughRegistry(built, withTag(image), name, engine, host),
-    );
-  }
-  return pending(`send ${image}`, () =>
-    shipImage({ from: builder, to: engine, id, name, title: image }, host),
-  );
+  const ship = () => shipImage({ from: builder, to: engine, id, name, title: image }, host);
+  if (!namesRegistry(image)) return pending(`send ${image}`, ship);
+  return pending(`push and pull ${image}`, async () => {
+    const reference = withTag(image);
+    await pushAndPull(built, reference, engine, host);
+    // The pull is another image after a concurrent push, and may be incomplete as `Transfer.isPull` describes.
+    if ((await engine.imageContent(reference))?.digest === built.content.digest)
+      await engine.tagImage(reference, name);
+    else await ship();
+    // The registry's name would keep the image on the engine after its release is removed.
+    await engine.removeUnusedImage(reference);
+  });
 }
 
-async function sendThroughRegistry(
+async function pushAndPull(
   { builder, content }: BuiltImage,
   reference: string,
-  name: string,
   engine: Engine,
   { progress }: ImageHost,
 ): Promise<void> {
@@ -53,15 +56,8 @@ async function sendThroughRegistry(
   });
   progress.note(`pushed ${reference}`);
   const problem = await tryPull(engine, reference, progress, `linux/${content.architecture}`);
-  const absent = (advice: readonly string[]) =>
-    new CliError('IMAGE_ABSENT', `the engine at ${engine.host} cannot get the image "${reference}"`, {
-      advice,
-    });
-  if (problem !== undefined) throw absent([problem, LOGIN_ADVICE]);
-  if ((await engine.imageContent(reference))?.digest !== content.digest) {
-    throw absent(['Another image was pushed with this tag at the same time. Deploy again.']);
-  }
-  await engine.tagImage(reference, name);
-  // The registry's name would keep the image on the engine after its release is removed.
-  await engine.removeUnusedImage(reference);
+  if (problem === undefined) return;
+  throw new CliError('IMAGE_ABSENT', `the engine at ${engine.host} cannot get the image "${reference}"`, {
+    advice: [problem, LOGIN_ADVICE],
+  });
 }

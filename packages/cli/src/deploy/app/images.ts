@@ -69,10 +69,11 @@ export async function prepareImages(
     byService.set(service, prepared);
     if (section) builtByName.set(withTag(image), prepared);
   }
+  const transfers = [...byService.values()]
+    .flatMap(({ name, transfer }) => (transfer ? [{ name, ...transfer }] : []))
+    .toSorted((a, b) => Number(!a.isPull) - Number(!b.isPull));
   // Different `build` sections can produce the same image.
-  const pending = new Map(
-    [...byService.values()].flatMap(({ name, transfer }) => (transfer ? [[name, transfer] as const] : [])),
-  );
+  const pending = new Map(transfers.map((transfer) => [transfer.name, transfer]));
   const deliver = async () => {
     for (const [name, transfer] of pending) {
       await transfer.run();

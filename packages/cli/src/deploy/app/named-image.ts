@@ -54,7 +54,7 @@ export async function prepareNamedImage(
     case 'pull':
     case 'pull-or-ship': {
       const run = () => pullOr(route === 'pull' ? undefined : ship, wanted, engine, host);
-      return { name, config: onServer?.config, transfer: { summary: `pull ${name}`, run } };
+      return { name, config: onServer?.config, transfer: { summary: `pull ${name}`, isPull: true, run } };
     }
     case 'absent':
       throw absent(name, engine, ['It is never pulled. Build or load it, or add a `build` section.']);
@@ -81,15 +81,21 @@ async function pullOr(
   { progress }: ImageHost,
 ): Promise<void> {
   const problem = await tryPull(engine, image, progress, platform);
-  if (problem === undefined) return;
-  if (!ship) {
+  if (problem === undefined && (await engine.isImageComplete(image))) return;
+  if (ship) {
+    if (problem !== undefined) progress.print(`  ${problem}\n`);
+    return await ship();
+  }
+  if (problem !== undefined) {
     throw absent(image, engine, [
       problem,
       'Check the name, or run `docker login` if its registry is private.',
     ]);
   }
-  progress.print(`  ${problem}\n`);
-  await ship();
+  progress.warn(
+    `Docker skipped layers of ${image} (https://github.com/moby/moby/issues/49784), and now hides its command, ` +
+      'ports and volumes. It can run only as a plain container. To fix this, upgrade Docker on the server.',
+  );
 }
 
 function absent(image: string, engine: Engine, advice: readonly string[]): CliError {

@@ -15,5 +15,10 @@ export interface PendingImage extends PreparedImage {
 export interface Transfer {
   /** A line for the plan; undefined if the image is on the cluster's engine, and only lacks its name. */
   readonly summary: string | undefined;
+  /**
+   * Pulls go first. A pull into the containerd store skips the layers that were shipped in another compression, and
+   * leaves an incomplete image: https://github.com/moby/moby/issues/49784
+   */
+  readonly isPull?: boolean;
   run(): Promise<void>;
 }
