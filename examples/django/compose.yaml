@@ -1,54 +1,44 @@
 name: guestbook
 
+x-rollcall:
+  # For example ssh://deploy@example.com. Without it, the app runs on this machine.
+  host: ${SERVER:-}
+  https: ${HTTPS:-false}
+
 x-app: &app
   build: .
   environment:
-    ALLOWED_HOSTS: ${ALLOWED_HOSTS:-localhost}
+    ALLOWED_HOSTS: ${DOMAIN:-localhost}
     SECRET_KEY: ${SECRET_KEY:?set SECRET_KEY in .env}
     DB_PASSWORD: ${DB_PASSWORD:?set DB_PASSWORD in .env}
+  depends_on:
+    db:
+      condition: service_healthy
 
 services:
-  haproxy:
-    image: rollcall/haproxy
-    restart: unless-stopped
-    ports:
-      - ${PUBLISH_HTTP:-127.0.0.1:8080}:80
-    # Nodes find each other through this alias.
-    networks:
-      default:
-        aliases: [rollcall]
-
   web:
     <<: *app
-    restart: unless-stopped
     deploy:
       replicas: 2
-    networks:
-      default:
-        aliases: [rollcall]
-    depends_on:
-      migrate:
-        condition: service_completed_successfully
+    x-rollcall:
+      route: ${DOMAIN:-localhost}
+      check: /up
+      before-deploy: python3 -m django migrate
 
-  # A container with a command runs that command instead of joining the cluster.
-  migrate:
+  worker:
     <<: *app
-    command: python3 -m django migrate
-    depends_on:
-      db:
-        condition: service_healthy
+    command: python3 -m guestbook.worker
+    x-rollcall:
+      port: none
 
   db:
     image: postgres:17
-    restart: unless-stopped
     environment:
       POSTGRES_PASSWORD: ${DB_PASSWORD}
     volumes:
       - db:/var/lib/postgresql/data
     healthcheck:
       test: [CMD, pg_isready, --host=127.0.0.1]
-      interval: 2s
-      start_period: 60s
 
 volumes:
   db:

@@ -1,5 +1,6 @@
 from django.db import models
 
 
-class Visit(models.Model):
-    created_at = models.DateTimeField(auto_now_add=True)
+class Entry(models.Model):
+    text = models.TextField()
+    is_published = models.BooleanField(default=False, db_index=True)

@@ -1,14 +1,15 @@
-import socket
-
 from django.http import HttpResponse, JsonResponse
 from django.urls import path
 
-from .models import Visit
+from .models import Entry
 
 
 def home(request):
-    Visit.objects.create()
-    return JsonResponse({"host": socket.gethostname(), "visits": Visit.objects.count()})
+    if request.method == "POST":
+        entry = Entry.objects.create(text=request.POST.get("text", ""))
+        return JsonResponse({"id": entry.id}, status=201)
+    latest = Entry.objects.filter(is_published=True).order_by("-id")[:10]
+    return JsonResponse({"title": "Guestbook", "entries": [entry.text for entry in latest]})
 
 
 def up(request):

@@ -6,9 +6,8 @@ import {
   type IssueRequest,
   type PendingOrder,
 } from '@rollcall/certificates';
-import { Cluster } from '@rollcall/testkit';
+import { AcmeServer, Cluster, EXTERNAL_ACCOUNT } from '@rollcall/testkit';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
-import { AcmeServer, EXTERNAL_ACCOUNT } from './https/acme-server.ts';
 import { type Fault, FaultyProxy, type Reply } from './https/faulty-proxy.ts';
 
 const HOST = 'shop.rollcall.test';

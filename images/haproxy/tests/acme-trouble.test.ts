@@ -1,9 +1,8 @@
 import { AcmeIssuer, deriveIdentity } from '@rollcall/certificates';
 import type { HostStatus } from '@rollcall/haproxy-handler';
-import { AMPLE_TIME, type Balancer, Cluster, until } from '@rollcall/testkit';
+import { AcmeServer, AMPLE_TIME, type Balancer, BLOCKED_HOST, Cluster, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { balancerStatus } from './backend/balancing.ts';
-import { AcmeServer, BLOCKED } from './https/acme-server.ts';
 import { requestSecurely } from './https/secure-request.ts';
 
 // The tests build on each other: each starts from the state that the previous one left.
@@ -20,7 +19,7 @@ const [FIRST_SECRET, SECOND_SECRET] = [Buffer.alloc(32, 7), Buffer.alloc(32, 8)]
 
 const variables = () => ({
   ...acme.variables,
-  ROLLCALL_HTTPS_HOSTS: [GOOD, BLOCKED, LOCAL, '*.late.test'].join(),
+  ROLLCALL_HTTPS_HOSTS: [GOOD, BLOCKED_HOST, LOCAL, '*.late.test'].join(),
   ROLLCALL_HTTPS_SECRET_FILE: '/etc/https-secret',
 });
 const secretFile = (secret: Buffer) => ({ '/etc/https-secret': secret.toString('base64') });
@@ -31,12 +30,12 @@ beforeAll(async () => {
   const ports = [80, 443, 1936];
   ha = await cluster.balancer('ha', {
     ports,
-    aliases: [GOOD, LATE, BLOCKED, SECRET],
+    aliases: [GOOD, LATE, BLOCKED_HOST, SECRET],
     // A container's variables cannot change, so the old secret is there from the start.
     env: { ...variables(), ROLLCALL_HTTPS_OLD_SECRET: FIRST_SECRET.toString('base64') },
     files: secretFile(FIRST_SECRET),
   });
-  await cluster.web('s1', { env: { ROLLCALL_ROUTE: `/,${GOOD},${BLOCKED},${SECRET}` } });
+  await cluster.web('s1', { env: { ROLLCALL_ROUTE: `/,${GOOD},${BLOCKED_HOST},${SECRET}` } });
 });
 afterAll(() => cluster?.close());
 
@@ -49,16 +48,20 @@ const untilStatus = (host: string, balancer: Balancer, accept: (status: HostStat
 const orders = async (host: string) => (await acme.log()).split(`Value:"${host}"`).length - 1;
 
 it('a host that the CA rejects is retried later and does not affect the others', async () => {
-  const { problem, nextTryAt } = await untilStatus(BLOCKED, ha, (status) => status.nextTryAt !== undefined);
+  const { problem, nextTryAt } = await untilStatus(
+    BLOCKED_HOST,
+    ha,
+    (status) => status.nextTryAt !== undefined,
+  );
   expect(problem).toMatch(/block|policy|forbid/i);
   expect(Date.parse(nextTryAt ?? '')).toBeGreaterThan(Date.now());
   await until('the other host', () => requestSecurely(ha, GOOD), { accept: ({ status }) => status === 200 });
-  expect((await ha.get('/', { headers: { host: BLOCKED } })).status).toBe(200);
+  expect((await ha.get('/', { headers: { host: BLOCKED_HOST } })).status).toBe(200);
 });
 
 it('a restart does not forget the attempts, which the CA limits', async () => {
   const attempts = async (): Promise<number[]> => {
-    const record = await ha.container.readFile(`/var/lib/rollcall/https/hosts/${BLOCKED}.json`);
+    const record = await ha.container.readFile(`/var/lib/rollcall/https/hosts/${BLOCKED_HOST}.json`);
     return JSON.parse(record ?? '').attempt.begun;
   };
   const before = await attempts();
@@ -70,7 +73,11 @@ it('a restart does not forget the attempts, which the CA limits', async () => {
 
 it('a node cannot get a certificate for a host that the operator did not allow', async () => {
   expect((await ha.get('/', { headers: { host: SECRET } })).status).toBe(200);
-  expect((await balancerStatus(ha)).https?.hosts.map(({ host }) => host)).toEqual([LOCAL, BLOCKED, GOOD]);
+  expect((await balancerStatus(ha)).https?.hosts.map(({ host }) => host)).toEqual([
+    LOCAL,
+    BLOCKED_HOST,
+    GOOD,
+  ]);
   expect(await orders(SECRET)).toBe(0);
 });
 

@@ -1,8 +1,7 @@
 import type { HostStatus } from '@rollcall/haproxy-handler';
-import { AMPLE_TIME, type Balancer, Cluster, until, withPackages } from '@rollcall/testkit';
+import { AcmeServer, AMPLE_TIME, type Balancer, Cluster, until, withPackages } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { balancerStatus } from './backend/balancing.ts';
-import { AcmeServer } from './https/acme-server.ts';
 import { requestSecurely } from './https/secure-request.ts';
 
 const DOMAIN = 'wild.rollcall.test';

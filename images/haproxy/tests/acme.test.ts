@@ -1,8 +1,7 @@
 import type { HostStatus } from '@rollcall/haproxy-handler';
-import { type Balancer, Cluster, request, until } from '@rollcall/testkit';
+import { AcmeServer, type Balancer, Cluster, request, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { balancerStatus, workerOf } from './backend/balancing.ts';
-import { AcmeServer } from './https/acme-server.ts';
 import { requestSecurely } from './https/secure-request.ts';
 import { Load } from './services/load.ts';
 

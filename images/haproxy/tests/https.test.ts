@@ -1,8 +1,7 @@
 import { randomBytes } from 'node:crypto';
-import { type Balancer, Cluster, until } from '@rollcall/testkit';
+import { AcmeServer, type Balancer, Cluster, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { workerOf } from './backend/balancing.ts';
-import { AcmeServer } from './https/acme-server.ts';
 import { requestSecurely } from './https/secure-request.ts';
 import { Load } from './services/load.ts';
 

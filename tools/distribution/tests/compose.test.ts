@@ -1,8 +1,11 @@
 import { randomBytes } from 'node:crypto';
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { Load } from '@rollcall/churn';
-import { until } from '@rollcall/testkit';
+import { request, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Composition } from './composition.ts';
+import { workspace } from './packed.ts';
 
 const key = randomBytes(32).toString('base64');
 let composition: Composition;
@@ -33,6 +36,20 @@ test('scaling the web nodes up and down loses no request', async () => {
 
 test('the gossip key of the environment reaches the nodes', async () => {
   expect(await composition.exec('webapp', 'cat', '/run/rollcall/serf.json')).toContain(key);
+});
+
+test("the guide's internal route is open to members only", async () => {
+  const guide = await readFile(join(workspace, 'docs/guides/compose.md'), 'utf8');
+  const override = join(await composition.stage.folder(), 'compose.override.yaml');
+  await writeFile(override, /^# compose\.override\.yaml\n[^`]+/m.exec(guide)?.[0] ?? '');
+  await composition.compose('-f', override, 'up', '--detach', 'haproxy', 'stock');
+  const script = "fetch('http://stock.internal/').then((response) => response.text()).then(console.log)";
+  await until('stock to respond', () => composition.exec('webapp', 'node', '-e', script), {
+    accept: (body) => body.includes('sessionViews'),
+  });
+  const url = `http://${await composition.compose('port', 'haproxy', '80')}`;
+  expect((await request(url, { headers: { host: 'stock.internal' } })).status).toBe(403);
+  await composition.compose('-f', override, 'rm', '--stop', '--force', 'stock');
 });
 
 test('`rollcall` knows the nodes by the names of their containers', async () => {

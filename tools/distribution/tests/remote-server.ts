@@ -1,4 +1,4 @@
-import { type Stage, type TestContainer, until } from '@rollcall/testkit';
+import { type ContainerOptions, type Stage, type TestContainer, until } from '@rollcall/testkit';
 import { INSTALL_SSH, SSHD, SshServer } from './ssh-server.ts';
 import { DOCKERFILE, START } from './swarm-host.ts';
 
@@ -17,10 +17,11 @@ export class RemoteServer {
   /** @param ports the server's ports that this machine needs to reach */
   static async start(
     stage: Stage,
-    { ports = [] }: { readonly ports?: readonly number[] } = {},
+    { ports = [], ...networking }: Pick<ContainerOptions, 'ports' | 'network' | 'aliases'> = {},
   ): Promise<RemoteServer> {
     const container = await stage.run({
       image: await stage.image('server', DOCKERFILE + INSTALL_SSH),
+      ...networking,
       privileged: true,
       ports: [22, ...ports],
       cmd: ['sh', '-c', START_SERVER],

@@ -1,3 +1,4 @@
+export { AcmeServer, BLOCKED_HOST, EXTERNAL_ACCOUNT } from './acme-server.ts';
 export { AMPLE_TIME } from './ample-time.ts';
 export { Balancer } from './cluster/balancer.ts';
 export { Cluster, type NodeOptions } from './cluster/cluster.ts';

@@ -4,7 +4,7 @@ import { createServer, request, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { deriveIdentity, LocalIssuer } from '@rollcall/certificates';
-import type { AcmeServer } from './acme-server.ts';
+import type { AcmeServer } from '@rollcall/testkit';
 
 export interface AcmeCall {
   readonly path: string;

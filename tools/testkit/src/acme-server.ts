@@ -1,11 +1,14 @@
-import { type Cluster, type TestContainer, until, withPackages } from '@rollcall/testkit';
+import type { Cluster } from './cluster/cluster.ts';
+import type { TestContainer } from './container.ts';
+import { withPackages } from './packages.ts';
+import { until } from './until.ts';
 
 const NAME = 'acme.rollcall.test';
 const FOLDER = '/etc/pebble';
 const PORTS = { acme: 14_000, management: 15_000 };
 
 /** The CA rejects every order for this host. */
-export const BLOCKED = 'blocked.rollcall.test';
+export const BLOCKED_HOST = 'blocked.rollcall.test';
 
 const CONFIGURATION = {
   listenAddress: `0.0.0.0:${PORTS.acme}`,
@@ -15,7 +18,7 @@ const CONFIGURATION = {
   // The ports on which it validates challenges.
   httpPort: 80,
   tlsPort: 443,
-  domainBlocklist: [BLOCKED],
+  domainBlocklist: [BLOCKED_HOST],
 };
 
 /** The external account binding that it can require, as ZeroSSL does. */
@@ -60,7 +63,10 @@ export class AcmeServer {
     };
   }
 
-  static async start({ stage, network }: Cluster, options: AcmeServerOptions = {}): Promise<AcmeServer> {
+  static async start(
+    { stage, network }: Pick<Cluster, 'stage' | 'network'>,
+    options: AcmeServerOptions = {},
+  ): Promise<AcmeServer> {
     const { dns, needsExternalAccount = false, skipsValidation } = options;
     const pebble = {
       ...CONFIGURATION,
