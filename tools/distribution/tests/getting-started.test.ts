@@ -1,7 +1,8 @@
 import { readFile, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { Stage, threeFreePorts, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { dockerTool } from './docker-tool.ts';
 import { filesOf } from './guide.ts';
 import { randomLetters, removeNamed } from './named.ts';
 import { workspace } from './packed.ts';
@@ -16,7 +17,6 @@ const sections = page
 
 /** Part of every name that the tutorial creates, so that it cannot collide with a developer's own cluster. */
 const suffix = randomLetters();
-const cluster = `rollcall${suffix}`;
 let stage: Stage;
 let terminal: Terminal;
 /** The page's text and the test's, for each name and port. */
@@ -24,16 +24,19 @@ let substitutions: [shown: string, actual: string][];
 
 beforeAll(async () => {
   stage = await Stage.open('getting-started');
-  const [node, [http, https, stats]] = await Promise.all([stage.nodeImage(), threeFreePorts()]);
+  const [node, compose, [http, https, stats]] = await Promise.all([
+    stage.nodeImage(),
+    dockerTool('docker-compose'),
+    threeFreePorts(),
+  ]);
   substitutions = [
     ['node:22-slim', node],
-    ['hello:', `hello${suffix}:`],
-    ['rollcall-ha', `${cluster}-ha`],
+    ['hello', `hello${suffix}`],
     ['8080', http],
     ['8443', https],
     ['1936', stats],
   ];
-  terminal = await Terminal.withCli(await stage.folder());
+  terminal = await Terminal.withCli(await stage.folder(), { DOCKER_CONFIG: dirname(dirname(compose)) });
   for (const [name, text] of Object.entries(filesOf(page))) {
     await writeFile(join(terminal.folder, name), toActual(text));
   }
@@ -57,20 +60,14 @@ function toActual(text: string): string {
 
 function toShown(output: string): string {
   const reversed = substitutions.map(([shown, actual]) => [actual, shown] as const);
-  return substitute(output, [...reversed, [` --cluster ${cluster}`, ''], [cluster, 'rollcall']]);
+  return substitute(output, reversed);
 }
 
-/** Adds the options that isolate a command from other clusters, and suit a busy machine. */
+/** Adds the options that suit a busy machine. */
 function withOptions(command: string): string {
   // curl hides its progress meter only on a terminal.
   if (command.startsWith('curl ')) return `${command} --silent --show-error`;
-  if (!command.startsWith('rollcall ')) return command;
-  return [
-    `${command} --cluster ${cluster}`,
-    / up --image /.test(command) ? '--http 8080 --stats 1936' : '',
-    / (up|scale|deploy) /.test(command) ? '--ready-limit 600' : '',
-    / deploy /.test(command) ? '--watch 1' : '',
-  ].join(' ');
+  return /^rollcall (deploy|rollback)/.test(command) ? `${command} --ready-limit 600 --watch 1` : command;
 }
 
 async function replay({ command, output }: Exchange): Promise<void> {
@@ -79,8 +76,7 @@ async function replay({ command, output }: Exchange): Promise<void> {
     await terminal.run(line);
     return;
   }
-  // The page shows an error code in brackets where a command is meant to fail.
-  const exitCode = /\[[A-Z_]+\]/.test(output) ? 1 : 0;
+  const exitCode = output.includes("The app's last lines") ? 1 : 0;
   const check = async () => {
     const printed = await terminal.run(`{ ${line}; } 2>&1; echo "exit code $?"`);
     expect(normalize(toShown(printed)), command).toMatch(outputPattern(`${output}exit code ${exitCode}`));
