@@ -19,7 +19,7 @@ import type { BackendConfig } from './variables.ts';
 const REFRESH_LIMIT_MS = 2_000;
 
 export function announcement(
-  { service, port, weight, check, settings, protocol }: BackendConfig,
+  { service, port, weight, check, settings, protocol, release }: BackendConfig,
   state: BackendState,
   claims: readonly ServiceRoute[],
 ): BackendAnnouncement {
@@ -32,6 +32,7 @@ export function announcement(
     claims,
     ...announcedSettings(settings),
     ...(protocol !== 'http' && { protocol }),
+    ...(release !== undefined && { release }),
   };
 }
 

@@ -102,6 +102,15 @@ export function backendVariables(defaults: {
       parse: (text) => fitting('service', text),
       plain: '[A-Za-z0-9][A-Za-z0-9._-]{0,31}',
     }),
+    // The CLI sets it for every image, including those that contain an earlier runtime.
+    release: parsed<string | undefined>({
+      name: 'X_ROLLCALL_RELEASE',
+      about:
+        "Identifies the app's version, so that balancers can find assets at the other one during a deploy",
+      fallback: undefined,
+      allowed: 'at most 64 letters, digits, ".", "_" and "-"',
+      parse: (text) => fitting('release', text),
+    }),
     routes: parsed<readonly Route[]>({
       name: 'ROLLCALL_ROUTE',
       about: 'Routes that lead to the service: hosts, paths or ports',
@@ -178,7 +187,7 @@ const LONGEST: BackendTags = {
 };
 
 /** Returns the value if it fits into the tags: @rollcall/membership has the rules. */
-function fitting<Tag extends 'check' | 'service'>(
+function fitting<Tag extends 'check' | 'service' | 'release'>(
   tag: Tag,
   value: BackendTags[Tag],
 ): BackendTags[Tag] | undefined {

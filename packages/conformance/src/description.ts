@@ -12,7 +12,7 @@ import { BACKEND, encodeTags } from '@rollcall/membership';
 import { compile, defineService, type Service } from '@rollcall/supervision';
 import fc from 'fast-check';
 
-const VARIABLE_NAME = /^ROLLCALL_[A-Z][A-Z0-9]*(_[A-Z0-9]+)*$/;
+const VARIABLE_NAME = /^(X_)?ROLLCALL_[A-Z][A-Z0-9]*(_[A-Z0-9]+)*$/;
 /** Values that users may set. */
 const ODD_TEXTS = [' ', '-1', '0', '/', '\n', '\0', '{{', '💥', 'x'.repeat(10_000)];
 

@@ -2,8 +2,11 @@ import { HandlerError } from './errors.ts';
 
 /** A setting of a node, from an environment variable that is parsed once, when the container starts. */
 export interface Variable<Value> {
-  /** The environment variable. A secret may be in a file instead, whose path is in `NAME_FILE`. */
-  readonly name: `ROLLCALL_${string}`;
+  /**
+   * The environment variable. A secret may be in a file instead, whose path is in `NAME_FILE`. Nodes exit on an unknown
+   * `ROLLCALL_` variable, but ignore an unknown `X_ROLLCALL_` one.
+   */
+  readonly name: `ROLLCALL_${string}` | `X_ROLLCALL_${string}`;
   /** One line for the table in the documentation. */
   readonly about: string;
   /** What is allowed, to be read after "must be". */

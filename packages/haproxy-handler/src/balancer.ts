@@ -247,7 +247,11 @@ export class Balancer implements RunningRole {
   }
 
   #reachabilityChanged(node: string, found: Reachability): void {
-    if (found.state === 'unreachable')
+    // A drained node is expected to stop.
+    const isOut = this.#reconciler.state.registered.some(
+      ({ name, mode }) => name === node && mode === 'maint',
+    );
+    if (found.state === 'unreachable' && !isOut)
       this.#options.history.record({ node, what: 'unreachable', cause: found.why });
     void this.#reconcileNow();
   }

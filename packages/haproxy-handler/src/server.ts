@@ -30,6 +30,8 @@ export interface RegisteredServer extends Server {
   readonly routes: readonly ServiceRoute[];
   /** The service's settings, as the node announces them. */
   readonly settings?: string;
+  /** The version of the node's app, if it announces one. */
+  readonly release?: string;
   /** The node's instance ID. */
   readonly boot: string;
   /** The port of the node's identity server; absent for nodes of an earlier release. */

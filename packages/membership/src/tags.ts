@@ -36,6 +36,8 @@ export interface BackendTags {
   /** The service's routes, each once; `routesOf` has the default. */
   claims?: readonly ServiceRoute[];
   protocol?: AppProtocol;
+  /** Identifies the version of the app. Nodes without one count as one release. */
+  release?: string;
   /** The service's settings, a line each; the balancers know what there is. */
   settings?: string;
   /** None of the settings restricts access, so a balancer that ignores them may serve the routes. It is not sent. */
@@ -124,11 +126,12 @@ const WireBackend = v.object({
   rt: v.exactOptional(wireRoutes),
   id: v.exactOptional(decimal(1, 65_535)),
   app: v.exactOptional(v.picklist(APP_PROTOCOLS, `must be one of ${APP_PROTOCOLS.join(', ')}`)),
+  rel: v.exactOptional(word(/^[A-Za-z0-9._-]{1,64}$/, 'at most 64 letters, digits and ._-')),
   more: v.exactOptional(word(/^[0-9a-f]{16}$/, '16 hexadecimal digits')),
 });
 
 /**
- * The tags as Serf carries them: `v role boot`, and for a backend `svc port state w chk rt id app more`. `id` is
+ * The tags as Serf carries them: `v role boot`, and for a backend `svc port state w chk rt id app rel more`. `id` is
  * left out where the routes leave no room for it. Throws `TAGS_INVALID` when other nodes would refuse them, `TAGS_TOO_LONG` when they take more than 512 bytes, or their details more than 256 KiB.
  */
 export function encodeTags(tags: Tags): Record<string, string> {
@@ -165,12 +168,13 @@ export function parseTags(raw: Record<string, unknown>): { tags: Tags } | { refu
   }
   const backend = v.safeParse(WireBackend, raw);
   if (!backend.success) return { refused: complaint('tag', backend.issues[0]) };
-  const { role, boot, svc, port, state, w, chk, rt, id, app, more } = backend.output;
+  const { role, boot, svc, port, state, w, chk, rt, id, app, rel, more } = backend.output;
   const check: Check = chk === 'tcp' ? { by: 'tcp' } : { by: 'http', path: chk };
   const optional = {
     ...(rt && { claims: rt }),
     ...(id !== undefined && { identityPort: id }),
     ...(app !== undefined && { protocol: app }),
+    ...(rel !== undefined && { release: rel }),
     ...(more !== undefined && { details: more }),
   };
   return { tags: { role, boot, service: svc, port, state, weight: w, check, ...optional } };
@@ -215,6 +219,7 @@ function wireBackend(tags: BackendTags, claims: readonly ServiceRoute[] | undefi
     ...(claims && claims.length > 0 && { rt: formatServiceRoutes(claims) }),
     ...(tags.identityPort !== undefined && { id: String(tags.identityPort) }),
     ...(tags.protocol !== undefined && { app: tags.protocol }),
+    ...(tags.release !== undefined && { rel: tags.release }),
   };
 }
 

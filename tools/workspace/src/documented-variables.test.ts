@@ -15,7 +15,7 @@ function* filesOf(folder: string): Generator<string> {
 
 /** Variables without the suffix `_FILE` of secrets, and without mere prefixes such as `ROLLCALL_`. */
 const variablesIn = (text: string) =>
-  (text.match(/\bROLLCALL_[A-Z][A-Z_]*[A-Z]\b/g) ?? []).map((name) => name.replace(/_FILE$/, ''));
+  (text.match(/\b(X_)?ROLLCALL_[A-Z][A-Z_]*[A-Z]\b/g) ?? []).map((name) => name.replace(/_FILE$/, ''));
 
 test('docs/reference/configuration.md lists exactly the variables in the sources', () => {
   const sources = ['packages', 'images'].flatMap((folder) => [...filesOf(folder)]);
@@ -23,7 +23,7 @@ test('docs/reference/configuration.md lists exactly the variables in the sources
     .filter((path) => !path.endsWith('.test.ts') && !path.endsWith('.md'))
     .flatMap((path) => variablesIn(readFileSync(join(workspace, path), 'utf8')));
   const rows = readFileSync(join(workspace, 'docs/reference/configuration.md'), 'utf8').matchAll(
-    /^\| `(ROLLCALL_\w+)` \|/gm,
+    /^\| `((?:X_)?ROLLCALL_\w+)` \|/gm,
   );
   const documented = [...rows].map(([, name]) => name);
   expect([...new Set(known)].sort()).toEqual(documented.sort());

@@ -6,12 +6,17 @@ import { gzipSync } from 'node:zlib';
 // Responds with what it received. A JSON script in a request header controls the response: `x-login` for requests to
 // /verify, where the app acts as an authentication service, and `x-script` for all others.
 const uploads = [];
+const counts = {};
 
 createServer({ maxHeaderSize: 200_000 }, async (request, response) => {
   const { url, method, headers, rawHeaders } = request;
   if (url === '/uploads') return void response.end(JSON.stringify(uploads));
+  if (url.startsWith('/count/')) return void response.end(String(counts[url.slice('/count'.length)] ?? 0));
+  counts[url] = (counts[url] ?? 0) + 1;
   const isLogin = url.startsWith('/verify');
   const script = JSON.parse(headers[isLogin ? 'x-login' : 'x-script'] ?? '{}');
+  Object.assign(script, script.releases?.[process.env.X_ROLLCALL_RELEASE ?? 'none']);
+  if (script.hangsUp) return void request.socket.destroy();
   let bytes = 0;
   try {
     for await (const chunk of request) bytes += chunk.length;

@@ -9,6 +9,7 @@ export interface ScriptedService {
   readonly route: string;
   readonly settings?: readonly string[];
   readonly files?: Readonly<Record<string, string | Buffer>>;
+  readonly release?: string;
 }
 
 /** What app.js received. */
@@ -24,7 +25,7 @@ export interface Received {
 export function startScripted(
   cluster: Cluster,
   service: string,
-  { route, settings, files }: ScriptedService,
+  { route, settings, files, release }: ScriptedService,
   name = service,
 ): Promise<ClusterNode> {
   return cluster.web(name, {
@@ -33,6 +34,7 @@ export function startScripted(
       ROLLCALL_COMMAND: 'node /app/server.mjs',
       ROLLCALL_SERVICE: service,
       ROLLCALL_ROUTE: route,
+      ...(release && { X_ROLLCALL_RELEASE: release }),
       ...(settings && { ROLLCALL_SET: settings.join('\n') }),
     },
   });

@@ -44,6 +44,7 @@ export function createOptions(cluster: string, container: DesiredContainer, defa
   const plain = container.role === 'plain' ? plainOptions(spec) : undefined;
   const hasApp = container.role === 'backend' && !spec.app;
   const variables = {
+    ...(hasApp && releaseVariable(container)),
     ...env,
     ...(!plain && serviceVariables(spec)),
     ...httpsVariables(published),
@@ -110,6 +111,12 @@ function serviceVariables({ service, routes }: Spec): Environment {
     ...(service !== undefined && { ROLLCALL_SERVICE: service }),
     ...(routes && { ROLLCALL_ROUTE: routes.join(',') }),
   };
+}
+
+/** The image is part of it, because a deploy without an app file changes no release number. */
+function releaseVariable({ spec, imageId }: DesiredContainer): Environment {
+  const image = imageId.replace('sha256:', '').slice(0, 12);
+  return { X_ROLLCALL_RELEASE: spec.release === undefined ? image : `${spec.release}-${image}` };
 }
 
 function httpsVariables(published: Published | undefined): Environment {

@@ -14,6 +14,7 @@ import { type NodeEvent, serverEvents } from '../history/server-events.ts';
 import type { Lock } from '../lock.ts';
 import { type AwayService, servicesAway, withoutTaken } from '../routes/away-services.ts';
 import { addressesInMap, type MemberAddresses, updateMemberAddresses } from '../routes/member-addresses.ts';
+import { serversInDeploy } from '../routes/releases.ts';
 import { type Routing, routingOf } from '../routes/routing.ts';
 import { internalPorts } from '../routes/service-names.ts';
 import { backendFor, keyOf, type RegisteredServer } from '../server.ts';
@@ -231,9 +232,8 @@ export class Reconciler {
     });
     for (const event of serverEvents(previous, registration)) onEvent(event);
     const { servers: registered, refused } = registration;
-    nodes.follow(
-      new Map(registered.filter(({ mode }) => mode === 'ready').map((server) => [server.name, server])),
-    );
+    const followed = [...registered.filter(({ mode }) => mode === 'ready'), ...serversInDeploy(registered)];
+    nodes.follow(new Map(followed.map((server) => [server.name, server])));
     const had = { servers: previous, routeMap: routing.routeMap };
     return this.#stateOf(
       { registered, refused, away: servicesAway(away, had, registered) },

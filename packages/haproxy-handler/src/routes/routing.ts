@@ -9,6 +9,7 @@ import type { IsUp } from '../servers/reachability.ts';
 import type { AwayService } from './away-services.ts';
 import { currentSettings, parseCached } from './current-settings.ts';
 import { internalRouting } from './internal-routes.ts';
+import { releaseEntry, serversInDeploy } from './releases.ts';
 import { nameEntries } from './service-names.ts';
 import { settingsEntries } from './settings-entries.ts';
 
@@ -115,9 +116,14 @@ export function routingOf(input: RoutingInput): Routing {
   if (entries.some(([key]) => key.startsWith('*.'))) entries.push([WILDCARDS_KEY, 'wildcards']);
   const settings = settingsByBackend(input);
   const { inMaintenance, memberAddresses = [] } = input;
-  const extra = settingsEntries({ settings, routes, inMaintenance, memberAddresses });
+  // Another container may already have the address of a drained node that is unreachable.
+  const deploying = serversInDeploy(input.servers).filter(
+    (server) => input.isUp(server) !== false || server.mode === 'ready',
+  );
+  const inDeploy = new Set(deploying.map(({ backend }) => backend));
+  const extra = settingsEntries({ settings, routes, inMaintenance, inDeploy, memberAddresses });
   return {
-    routeMap: new Map([...entries, ...extra].sort(byKey)),
+    routeMap: new Map([...entries, ...extra, ...deploying.map(releaseEntry)].sort(byKey)),
     granted: new Map([...granted].sort(byKey)),
     refused: refused.sort((a, b) => (`${a.service} ${a.route}` < `${b.service} ${b.route}` ? -1 : 1)),
     settings: new Map([...settings].map(([backend, each]) => [serviceOf(backend), each])),

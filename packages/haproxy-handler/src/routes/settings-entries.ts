@@ -22,6 +22,8 @@ export interface SettingsInput {
   /** The routes that each backend was granted. */
   readonly routes: ReadonlyMap<string, readonly Route[]>;
   readonly inMaintenance: ReadonlySet<string>;
+  /** The backends that run several releases. */
+  readonly inDeploy: ReadonlySet<string>;
   readonly memberAddresses: readonly string[];
 }
 
@@ -31,6 +33,7 @@ export function settingsEntries({
   settings,
   routes,
   inMaintenance,
+  inDeploy,
   memberAddresses,
 }: SettingsInput): Entry[] {
   const services = [...routes]
@@ -44,6 +47,7 @@ export function settingsEntries({
     const parts = [
       inMaintenance.has(serviceOf(backend)) ? 'maintenance=on' : '',
       checked.has(backend) ? 'check-path=on' : '',
+      inDeploy.has(backend) ? 'in-deploy=on' : '',
       encoded,
     ].filter((part) => part !== '');
     return parts.length > 0 ? [[settingsKey(backend), parts.join('&')]] : [];

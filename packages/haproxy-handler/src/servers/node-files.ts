@@ -31,6 +31,7 @@ const NodeFile = v.object({
   routes: v.exactOptional(v.array(v.object({ route, since: timestamp }))),
   identityPort: v.exactOptional(whole(1, 65_535)),
   settings: v.exactOptional(v.string()),
+  release: v.exactOptional(v.string()),
   protocol: v.exactOptional(v.picklist(APP_PROTOCOLS)),
 });
 
@@ -104,7 +105,7 @@ export class NodeFiles {
 
 function fileOf(server: RegisteredServer): v.InferInput<typeof NodeFile> {
   const { name, service, routes, address, port, weight, boot, mode, since } = server;
-  const { identityPort, settings, protocol } = server;
+  const { identityPort, settings, protocol, release } = server;
   return {
     name,
     service,
@@ -118,5 +119,6 @@ function fileOf(server: RegisteredServer): v.InferInput<typeof NodeFile> {
     ...(identityPort !== undefined && { identityPort }),
     ...(settings !== undefined && { settings }),
     ...(protocol !== undefined && { protocol }),
+    ...(release !== undefined && { release }),
   };
 }

@@ -29,6 +29,14 @@ export interface Registration {
   readonly removed: readonly { readonly name: string; readonly cause: string }[];
 }
 
+const DRAINING = 'reports that it is draining';
+const DRAIN_REQUESTED = 'requested a drain';
+
+/** Whether a server is out of rotation only because of a drain, so that its app still runs. */
+export function isDrained({ cause, failedSince }: RegisteredServer): boolean {
+  return failedSince === undefined && (cause === DRAINING || cause === DRAIN_REQUESTED);
+}
+
 type Verdict =
   | { readonly keep: RegisteredServer }
   | { readonly failed: string }
@@ -170,7 +178,7 @@ const candidateOfServer = new WeakMap<RegisteredServer, Candidate>();
 
 function serverOf(candidate: Candidate, since: number, drains: Drains): RegisteredServer {
   const { name, address, tags } = candidate;
-  const { port, weight, boot, service, identityPort, settings, protocol } = tags;
+  const { port, weight, boot, service, identityPort, settings, protocol, release } = tags;
   const routes = routesOf(tags);
   const server: RegisteredServer = {
     name,
@@ -186,6 +194,7 @@ function serverOf(candidate: Candidate, since: number, drains: Drains): Register
     ...(identityPort !== undefined && { identityPort }),
     ...(settings !== undefined && { settings }),
     ...(protocol !== undefined && { protocol }),
+    ...(release !== undefined && { release }),
   };
   candidateOfServer.set(server, candidate);
   return server;
@@ -193,12 +202,12 @@ function serverOf(candidate: Candidate, since: number, drains: Drains): Register
 
 function modeOf({ name, tags }: Candidate, drains: Drains): { mode: Mode; cause: string } {
   if (tags.state === 'starting') return { mode: 'maint', cause: 'is failing its health check' };
-  if (tags.state === 'draining') return { mode: 'maint', cause: 'reports that it is draining' };
-  if (drains.get(name)?.boot === tags.boot) return { mode: 'maint', cause: 'requested a drain' };
+  if (tags.state === 'draining') return { mode: 'maint', cause: DRAINING };
+  if (drains.get(name)?.boot === tags.boot) return { mode: 'maint', cause: DRAIN_REQUESTED };
   return { mode: 'ready', cause: 'reports that it is ready' };
 }
 
 function withDrain(server: RegisteredServer, drains: Drains): RegisteredServer {
   if (drains.get(server.name)?.boot !== server.boot) return server;
-  return { ...server, mode: 'maint', cause: 'requested a drain' };
+  return { ...server, mode: 'maint', cause: DRAIN_REQUESTED };
 }

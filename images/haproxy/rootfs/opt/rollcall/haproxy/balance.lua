@@ -1,7 +1,7 @@
 -- Picks servers where HAProxy's round robin does not apply.
 local balance = {}
 
-local function is_up(server) return server:get_stats().status:match('^UP') ~= nil end
+function balance.is_up(server) return server:get_stats().status:match('^UP') ~= nil end
 
 -- Returns the name of the server for a service with the `balance` setting.
 function balance.choose_server(txn)
@@ -19,7 +19,7 @@ function balance.choose_server(txn)
     return one.name < other.name
   end)
   for _, each in ipairs(ranked) do
-    if is_up(each.server) then return each.name end
+    if balance.is_up(each.server) then return each.name end
   end
   return ''
 end
@@ -34,7 +34,7 @@ function balance.next_address(backend)
   for _ = 1, #servers do
     turns[backend] = (turns[backend] or 0) % #servers + 1
     local server = servers[turns[backend]]
-    if is_up(server) then return server:get_addr() end
+    if balance.is_up(server) then return server:get_addr() end
   end
   return nil
 end

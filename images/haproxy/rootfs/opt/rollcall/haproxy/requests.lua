@@ -10,6 +10,7 @@ local guarded_paths = require('guarded-paths')
 local headers = require('headers')
 local pages = require('pages')
 local preflight = require('preflight')
+local releases = require('releases')
 local rewrites = require('rewrites')
 local settings_for = require('settings')
 
@@ -61,6 +62,7 @@ function requests.read_settings(txn)
   -- A process that is stopping has closed the listener of the second hop.
   if settings.compression == 'on' and txn.sf:stopping() == '0' then txn:set_var('txn.compress', true) end
   configure_backend(txn, settings)
+  if settings['in-deploy'] then releases.prepare_retry(txn) end
   if #settings['response-header'] > 0 then txn:set_var('txn.answer', true) end
   if not settings['rate-limit'] then return apply(txn, settings) end
   -- A rule counts the request under this key, and then calls apply_settings.
@@ -71,5 +73,12 @@ function requests.apply_settings(txn) apply(txn, settings_for(txn)) end
 
 -- For a request that has taken the second hop, and has already passed the guards.
 function requests.read_backend_settings(txn) configure_backend(txn, settings_for(txn)) end
+
+-- For a call by name, to which no guard applies.
+function requests.read_internal_settings(txn)
+  local settings = settings_for(txn)
+  configure_backend(txn, settings)
+  if settings['in-deploy'] then releases.prepare_retry(txn) end
+end
 
 return requests

@@ -1,0 +1,34 @@
+-- During a deploy, a page of one release requests hashed assets that the other release lacks. haproxy.cfg then sends GET and
+-- HEAD requests through its second hop, which can repeat them. The handler lists each server's release (routes/releases.ts).
+local balance = require('balance')
+local routes = require('routes')
+
+local releases = {}
+
+-- Sets txn.retry to the backend that repeats the request, if it can be repeated.
+function releases.prepare_retry(txn)
+  local method = txn.sf:method()
+  if method ~= 'GET' and method ~= 'HEAD' or txn.f:req_fhdr_cnt('upgrade') > 0 then return end
+  -- A process that is stopping has closed the listener of the second hop.
+  if txn.sf:stopping() ~= '0' then return end
+  txn:set_var('txn.retry', txn:get_var('txn.compress') and 'rollcall:retried-compressed' or 'rollcall:retried')
+end
+
+-- Sets txn.other to a server whose release is not the one that responded with 404. A drained one is the last resort.
+function releases.choose_other(txn)
+  local backend, missed = txn:get_var('txn.backend'), txn.f:sc1_get_gpt0()
+  local proxy = core.backends[backend]
+  local up, drained = {}, {}
+  for name, server in pairs(proxy and proxy.servers or {}) do
+    local release, state = (routes.exact('RELEASE:' .. backend .. '/' .. name) or ''):match('^(%d+):(%a+)$')
+    if release and tonumber(release) ~= missed then
+      if state == 'drained' then table.insert(drained, name) elseif balance.is_up(server) then table.insert(up, name) end
+    end
+  end
+  local choices = #up > 0 and up or drained
+  if #choices == 0 then return end
+  txn:set_var('txn.other', choices[math.random(#choices)])
+  if #up == 0 then txn:set_var('txn.other_is_drained', true) end
+end
+
+return releases
