@@ -88,6 +88,7 @@ it('adds a service without replacing the balancer, and keeps it private', async 
     expect(response.text()).toContain('"web2"');
   }
   expect(await cluster.succeed('ps')).toMatch(/api +@internal/);
+  expect(await cluster.succeed('why', 'http://api:3000')).toContain('api (route @internal)');
 });
 
 it('loses no call while the callee is deployed', async () => {

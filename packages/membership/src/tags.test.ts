@@ -177,3 +177,14 @@ test('tags of more than 512 bytes are not announced', () => {
   expect(encodeTags(long(300))['chk']).toHaveLength(301);
   expect(() => encodeTags(long(500))).toThrow(expect.objectContaining({ code: 'TAGS_TOO_LONG' }));
 });
+
+test('the release survives a round trip next to routes that fill the tags', () => {
+  const claims = Array.from({ length: 60 }, (_, index) => ({ route: `host${index}.example`, since: 1 }));
+  const release = 'r'.repeat(64);
+  expect(parseTags(encodeTags({ ...backend, claims, release }))).toMatchObject({ tags: { release } });
+});
+
+test('a guarded internal service announces no placeholder route, which a request could name', () => {
+  const claims = [{ route: '@internal', since: 0 }];
+  expect(encodeTags({ ...backend, claims, settings: 'allow-from=cluster' })['rt']).toBe('0:@internal');
+});

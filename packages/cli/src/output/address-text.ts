@@ -1,4 +1,5 @@
 /** `why ADDRESS`: where a request goes, and what happened to the last ones. */
+import { INTERNAL_ROUTE } from '@rollcall/membership';
 import { explainRequest, formatStep } from '@rollcall/service-settings';
 import type { BalancerState } from '../cluster/balancer-state.ts';
 import type { BalancerView } from '../cluster/node-status.ts';
@@ -33,7 +34,7 @@ export function reportOn(
   view: BalancerView | undefined,
 ): AddressReport {
   const url = urlOf(address) ?? new URL('http://localhost');
-  const found = explainRequest(state.services, asSent(address, url));
+  const found = internalCall(url, state) ?? explainRequest(state.services, asSent(address, url));
   const hasCertificate = (view?.https?.hosts ?? []).some(({ host, certificate }) => {
     const isFor = host === url.hostname || host === url.hostname.replace(/^[^.]+/, '*');
     return isFor && certificate && !certificate.isLocal;
@@ -52,6 +53,14 @@ export function reportOn(
     })),
     requests: state.requests.find((each) => each.service === found?.service) ?? null,
   };
+}
+
+/** The name of a service that is not public is only meaningful inside the cluster, where no guard applies. */
+function internalCall({ hostname }: URL, { services }: BalancerState) {
+  const named = services.find(
+    ({ service, routes }) => service.toLowerCase() === hostname && routes.includes(INTERNAL_ROUTE),
+  );
+  return named && { service: named.service, route: INTERNAL_ROUTE, steps: [] };
 }
 
 /** URL parsing resolves `.` and `..`, but a balancer routes by the path as it was sent. */
