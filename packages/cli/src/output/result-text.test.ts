@@ -88,3 +88,7 @@ it.each([
   if (problem === undefined) expect(text).not.toContain('Exposed ports');
   else expect(text).toContain(problem);
 });
+
+it('suggests no request for an internal service', () => {
+  expect(requestFor('@internal', { bind: '127.0.0.1', http: 8080, stats: 1936 })).toBeUndefined();
+});

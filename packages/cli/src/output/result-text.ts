@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import { tcpPortOf } from '@rollcall/membership';
+import { INTERNAL_ROUTE, tcpPortOf } from '@rollcall/membership';
 import type { Overview } from '../cluster/overview/overview.ts';
 import { type Published, statsAddress } from '../model/container.ts';
 import { clusterFlag } from '../model/flags.ts';
@@ -55,9 +55,10 @@ export function appResultText(
   const server = /^(ssh|tcp):/.test(engineHost) ? new URL(engineHost).hostname : undefined;
   const lines = overview.services.flatMap(({ service, routes }) => {
     const [route] = routes[balancer?.node ?? ''] ?? [];
-    return route === undefined || !published
-      ? []
-      : [`  ${service.padEnd(8)}  ${routeAddress(route, published, server)}\n`];
+    if (route === undefined || !published) return [];
+    const address =
+      route === INTERNAL_ROUTE ? `http://${service}/ (internal)` : routeAddress(route, published, server);
+    return [`  ${service.padEnd(8)}  ${address}\n`];
   });
   return [
     `${headline}\n${lines.join('')}`,
@@ -96,8 +97,9 @@ function sampleRequests({ nodes, services }: Overview, wanted: string | undefine
     });
 }
 
-/** Returns a command that sends a request to a route; undefined if its port is not published. */
+/** Returns a command that sends a request to a route; undefined if it is internal or its port is not published. */
 export function requestFor(route: string, published: Published): string | undefined {
+  if (route === INTERNAL_ROUTE) return undefined;
   const port = tcpPortOf(route);
   if (port !== undefined) {
     const hostPort = published.tcp?.[port];
