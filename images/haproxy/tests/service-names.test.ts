@@ -1,7 +1,14 @@
 import { AMPLE_TIME, type Balancer, Cluster, type ClusterNode, request, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { balancerStatus } from './backend/balancing.ts';
-import { type Received, type ScriptedService, startAll, startScripted } from './scripted/services.ts';
+import {
+  type Received,
+  type ScriptedService,
+  script,
+  startAll,
+  startScripted,
+  untilRouted,
+} from './scripted/services.ts';
 
 const SERVICES = {
   web: { route: '/' },
@@ -97,6 +104,13 @@ describe('a call by name', () => {
     const response = call(3000, { host: 'api:3000' });
     await startScripted(cluster, 'api', SERVICES.api, 'api2');
     expect((await response).json()).toMatchObject({ node: 'api2' });
+  });
+
+  it('is retried at the other release if it gets 404', async () => {
+    await startScripted(cluster, 'api', { ...SERVICES.api, release: '2' }, 'api3');
+    await untilRouted(ha, ['api3']);
+    const headers = { host: 'api:3000', ...script({ status: 404, releases: { 2: { status: 200 } } }) };
+    for (let sent = 0; sent < 4; sent += 1) expect((await call(3000, headers)).status).toBe(200);
   });
 });
 
