@@ -9,11 +9,14 @@ import type { AttachedProcess, ExecOptions, Processes } from './processes.ts';
 
 /** The Engine API cannot signal an exec, so a second one finds its processes by this variable. */
 const EXEC_ID = 'ROLLCALL_EXEC_ID';
-/** Parents come first, so that a shell does not see its child exit before it gets the signal itself. */
-const SIGNAL_SCRIPT = `$3 grep -q . /proc/self/stat || exit
+/**
+ * Fails if it finds none. Parents come first, so that a shell does not see its child exit before it gets the signal
+ * itself.
+ */
+const SIGNAL_SCRIPT = `status=1
 for file in $($3 grep -ls "$1" /proc/[0-9]*/environ | $3 sort -t / -k 3 -n); do
-  process=\${file%/*}; kill -s "$2" "\${process##*/}" || true
-done`;
+  process=\${file%/*}; kill -s "$2" "\${process##*/}" && status=0
+done; exit $status`;
 /** A node's image may have no shell of its own, and a plain container has only that. */
 const TOOL_PREFIXES = [['/opt/rollcall/bin/busybox'], []];
 
@@ -79,7 +82,7 @@ export class DockerProcesses implements Processes {
           const result = await execIn(container, script, user === undefined ? {} : { user }).catch(ignore);
           if (result?.exitCode === 0) return true;
         }
-        return false;
+        return !(await this.#ask(what, exec.inspect())).Running;
       },
     };
   }

@@ -20,7 +20,7 @@ const longPort = v.object({
 export type PortMapping = v.InferOutput<typeof longPort>;
 
 /** `[[ADDRESS:]PUBLISHED:]TARGET[/PROTOCOL]`. Colons in `${PORT:-80}` and `[::1]` do not separate. */
-export function parsePortMapping(text: string): PortMapping {
+function parsePortMapping(text: string): PortMapping {
   const [mapping = '', protocol] = text.split('/');
   const parts = mapping.split(/:(?![^{[]*[}\]])/);
   const [target = '', published, address] = parts.reverse();

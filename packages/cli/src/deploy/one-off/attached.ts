@@ -4,12 +4,18 @@ import type { Cluster } from '../../cluster/cluster.ts';
 import { hasExited, parseHolder, thisProcess } from '../../cluster/holder.ts';
 import type { Engine } from '../../engine/engine.ts';
 import type { AttachedProcess, ExecOptions } from '../../engine/processes.ts';
-import type { Environment, FoundContainer } from '../../model/container.ts';
+import type { FoundContainer } from '../../model/container.ts';
 import type { EngineContainer } from '../../model/engine-container.ts';
 import type { TemplateContainer } from '../../model/nodes.ts';
 import { HOLDER_LABEL, oneOffContainers, TERMINAL_LABEL } from '../../model/one-off.ts';
 import type { DeployContext } from '../context.ts';
 import { createOneOff } from './create.ts';
+
+/**
+ * Starts a command as a node starts its app, with PORT. The extra execve also lets signals find a command that runs as
+ * root in a non-root container, whose first process the kernel makes unreadable in /proc.
+ */
+const IN_CONTAINER = ['/opt/rollcall/bin/in-container', '-d', '.', '-p', 'ROLLCALL_PORT=none', '--'];
 
 /** Starts a command in a one-off copy of a container. The engine removes the copy when the command exits. */
 export async function startOneOff(
@@ -52,12 +58,6 @@ export async function startExec(
   options: ExecOptions,
   engine: Engine,
 ): Promise<AttachedProcess> {
-  const target = spec?.app?.name ?? id;
-  const port = role === 'backend' ? appPort((await engine.creation(target))?.env ?? {}) : {};
-  return await engine.processes.exec(target, { ...options, env: { ...port, ...options.env } });
-}
-
-/** A node adds PORT to its app's environment only: see images/runtime/build/in-container.c. */
-function appPort({ PORT, ROLLCALL_PORT = '' }: Environment): Environment {
-  return PORT === undefined && /^\d+$/.test(ROLLCALL_PORT) ? { PORT: ROLLCALL_PORT } : {};
+  if (role === 'plain' || spec?.app) return await engine.processes.exec(spec?.app?.name ?? id, options);
+  return await engine.processes.exec(id, { ...options, command: [...IN_CONTAINER, ...options.command] });
 }
