@@ -1,5 +1,6 @@
 import { appendFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { request, Stage, threeFreePorts } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { dockerTool } from './docker-tool.ts';
@@ -194,11 +195,46 @@ test('a renamed database stops before its successor starts, and a deleted servic
   expect(await succeed('rollcall ps')).not.toContain('api');
 });
 
+test('a renamed service takes its route over without losing a request', async () => {
+  const file = await readFile(join(terminal.folder, 'docker-compose.yml'), 'utf8');
+  await write('docker-compose.yml', file.replace('  web:', '  site:'));
+  const statuses = new Set<number>();
+  let isDone = false;
+  const deploying = succeed('rollcall deploy').finally(() => {
+    isDone = true;
+  });
+  while (!isDone) statuses.add((await sleep(20).then(() => request(`http://127.0.0.1:${http}/`))).status);
+  expect(await deploying).toMatch(/runs release 4\n +site +http/);
+  expect([...statuses]).toEqual([200]);
+});
+
+test('an override file in COMPOSE_FILE is merged key by key, also from a subdirectory', async () => {
+  const [port] = await threeFreePorts();
+  const override = `name: ${name}-staging\nx-rollcall: { http: ${port} }\nservices: { site: { x-rollcall: { route: "\${DOMAIN}" } } }`;
+  await write('staging.yaml', override);
+  await mkdir(join(terminal.folder, 'src'));
+  const dotEnv = await readFile(join(terminal.folder, '.env'), 'utf8');
+  await write('.env', `${dotEnv}COMPOSE_FILE=docker-compose.yml:staging.yaml\nDOMAIN=staging.test\n`);
+  // The base file's port for the stats page is inherited, and production has it.
+  const output = await run('cd src && rollcall deploy --dry-run');
+  expect(output).toMatch(new RegExp(`in use by the container ${name}-ha \\[PORT_TAKEN\\]`));
+  await write('staging.yaml', 'x-rollcall: { host: $SERVER }');
+  expect(await run('cd src && rollcall down')).toContain('x-rollcall.host needs the variable SERVER');
+  await write('.env', dotEnv);
+});
+
+test('a database is not started on a volume that another container writes to', async () => {
+  const [http, stats] = await threeFreePorts();
+  await write('staging.yaml', JSON.stringify({ name: `${name}-staging`, 'x-rollcall': { http, stats }, volumes: { data: { name: `${name}_data` } } }));
+  const output = await run('rollcall deploy -f docker-compose.yml -f staging.yaml');
+  expect(output).toContain(`because the container ${name}-db1 writes to it [VOLUME_IN_USE]`);
+});
+
 test('a key that Rollcall cannot honor is rejected with its file and service', async () => {
-  await write('staging.yaml', 'services:\n  web:\n    ports: ["3000:3000"]\n  db:\n    pid: host\n');
+  await write('staging.yaml', 'services:\n  site:\n    ports: ["3000:3000"]\n  db:\n    pid: host\n');
   const output = await run('rollcall deploy -f docker-compose.yml -f staging.yaml');
   expect(output).toMatch(
-    /2 problems \[APP_FILE_INVALID\]\n +staging.yaml: service db: pid .*\n +staging.yaml: service web: ports /,
+    /2 problems \[APP_FILE_INVALID\]\n +staging.yaml: service db: pid .*\n +staging.yaml: service site: ports /,
   );
 });
 

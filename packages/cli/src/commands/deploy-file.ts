@@ -6,7 +6,7 @@ import type { Project } from '../deploy/app/file/project.ts';
 import { type PreparedImage, type PreparedImages, prepareImages } from '../deploy/app/images.ts';
 import { type AppPlan, planApp } from '../deploy/app/plan.ts';
 import { readApp, readFileContents, rejectLocalMounts } from '../deploy/app/read-app.ts';
-import type { RolloutOptions } from '../deploy/context.ts';
+import type { ConvergeOptions } from '../deploy/converge/converge.ts';
 import { SingleHostOrchestrator } from '../deploy/single-host.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Order } from '../model/order.ts';
@@ -16,11 +16,9 @@ import { createPaint } from '../output/text.ts';
 import { connectToCluster } from './open-cluster.ts';
 import type { CommandHost } from './parser/command.ts';
 
-export interface FileDeployOptions extends RolloutOptions {
+export interface FileDeployOptions extends ConvergeOptions {
   readonly cluster: string | undefined;
   readonly 'dry-run': boolean;
-  readonly order: Order | undefined;
-  readonly 'at-a-time': number | undefined;
 }
 
 export async function deployFile(
@@ -55,7 +53,7 @@ export async function deployFile(
       stdout.write(appPlanText('After the pull:', delivered, [], paint));
     plan = delivered;
   }
-  const release = await applyApp(loaded, withOverrides(plan, options), found, orchestrator, options, host);
+  const release = await applyApp(loaded, plan, found, orchestrator, options, host);
   const headline = `${app.name} runs release ${release.number}`;
   if (plan.changes.length + plan.balancerChanges.length === 0) {
     stdout.write(`${headline}\n`);
@@ -74,13 +72,4 @@ async function withConfigs(
     return [service, { ...image, config: (await engine.finishedImage(image.name))?.config }] as const;
   });
   return new Map(await Promise.all(entries));
-}
-
-function withOverrides(plan: AppPlan, options: FileDeployOptions): AppPlan {
-  const targets = plan.targets.map((target) => ({
-    ...target,
-    order: options.order ?? target.order,
-    atATime: options['at-a-time'] ?? target.atATime,
-  }));
-  return { ...plan, targets };
 }

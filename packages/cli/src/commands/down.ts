@@ -50,6 +50,7 @@ export const down = defineCommand({
       host.stderr.write([`there is no cluster "${name}"`, ...otherClusters(found), ''].join('\n'));
       return;
     }
+    if (!engine.isLocal) host.progress.print(`Removing ${service ?? name} at ${engine.host}\n`);
     try {
       if (service === undefined) await removeCluster(found, networks, host);
       else await removeService(service, found, orchestrator, host);

@@ -45,7 +45,7 @@ export const rollback = defineCommand({
     requireBalancer(found);
     const history = await History.read(found);
     const { current } = history;
-    const release = chooseRelease(values.release, history, found);
+    const release = await chooseRelease(values.release, history, found);
     const restoration = await planRestoration(release, found);
     const heading = `Plan for ${found.name} at ${found.engine.host}, from release ${release.number}:`;
     stdout.write(rollbackPlanText(heading, restoration, createPaint(stdout)));
@@ -71,10 +71,9 @@ export const rollback = defineCommand({
 });
 
 /** @throws CliError `RELEASE_UNKNOWN` */
-function chooseRelease(wanted: number | undefined, history: History, cluster: Cluster): Release {
+async function chooseRelease(wanted: number | undefined, history: History, cluster: Cluster): Promise<Release> {
   const { current, releases } = history;
-  const isIntact = current && runsRelease(serviceContainers(cluster), current, 'backend');
-  const release = history.find(wanted ?? (isIntact ? current.previous : current?.number));
+  const release = history.find(wanted ?? (current && (await defaultRelease(current, cluster))));
   if (release) return release;
   const problem = wanted === undefined ? 'has no earlier release' : `has no release ${wanted}`;
   throw new CliError('RELEASE_UNKNOWN', `the cluster "${cluster.name}" ${problem}`, {
@@ -83,4 +82,10 @@ function chooseRelease(wanted: number | undefined, history: History, cluster: Cl
         ? `Releases: ${releases.map(({ number }) => number).join(', ')}. See \`rollcall releases\`.`
         : [],
   });
+}
+
+/** If an interrupted command has left the cluster in another state, the current release is the one to return to. */
+async function defaultRelease(current: Release, cluster: Cluster): Promise<number | undefined> {
+  const { changes } = await planRestoration(current, cluster);
+  return changes.every(({ action }) => action === 'start') ? current.previous : current.number;
 }

@@ -17,6 +17,8 @@ export interface DeployContext extends Cluster {
   readonly watchMs: number;
   /** Whether new nodes get empty anonymous volumes instead of those of the nodes that they replace. */
   readonly renewsVolumes: boolean;
+  /** The services whose nodes are ready without a route, because they get theirs when another service gives it up. */
+  readonly awaitingRoutes?: readonly string[] | undefined;
   /** The gossip key file for new containers; undefined if Compose provides the key. */
   readonly keyFile: Omit<FileForContainer, 'owner'> | undefined;
   /** The secrets that new containers may need. */

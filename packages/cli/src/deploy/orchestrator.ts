@@ -17,6 +17,8 @@ export interface ApplyOptions extends RolloutOptions {
   readonly secrets?: SecretTexts | undefined;
   /** Also waits for the balancers and for those nodes of the desired services that needed no change. */
   readonly waitForAll?: boolean;
+  /** The services that take their routes over from others later. Their nodes are ready without one. */
+  readonly awaitingRoutes?: readonly string[];
 }
 
 export type RestartOptions = RolloutOptions & RestartPacing;

@@ -40,7 +40,8 @@ export class SingleHostOrchestrator implements Orchestrator {
   }
 
   async apply(desired: DesiredCluster, current: Cluster, options: ApplyOptions): Promise<boolean> {
-    const context = await createContext(current, this.#session, options, options.secrets);
+    const { secrets, awaitingRoutes } = options;
+    const context = { ...(await createContext(current, this.#session, options, secrets)), awaitingRoutes };
     await all(desired.plain ?? [], (each) => reconcilePlain(each, context));
     const steps = await reconcile(desired, context);
     const services = desired.services.map(({ service }) => service);

@@ -1,3 +1,4 @@
+import { ORDERS } from './order.ts';
 import { isDeepStrictEqual } from 'node:util';
 import * as v from 'valibot';
 
@@ -37,6 +38,9 @@ export const extraSettings = v.object({
   memoryReservation: v.exactOptional(v.number()),
   /** The volumes that the user manages, which `down --volumes` keeps. */
   externalVolumes: v.exactOptional(words),
+  /** How nodes are replaced. It is stored so that a rollback, a restart and an upgrade follow it too. */
+  updateOrder: v.exactOptional(v.picklist(ORDERS)),
+  updateParallelism: v.exactOptional(v.number()),
   // Only plain containers have the following.
   ports: v.exactOptional(v.array(publishedPort)),
   restartPolicy: v.exactOptional(v.string()),

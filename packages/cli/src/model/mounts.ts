@@ -41,6 +41,10 @@ export function distinctVolumes(containers: readonly { readonly mounts: readonly
   return [...new Map(volumes.map((volume) => [volume.source, volume])).values()];
 }
 
+export function isReadOnlyVolume(volume: string): boolean {
+  return /[:,]ro(,|$)/.test(volume.slice(volume.lastIndexOf(':')));
+}
+
 /** Returns the volume name or the host path of a volume in `docker run` syntax; undefined for an anonymous one. */
 export function volumeSource(volume: string): string | undefined {
   const end = volume.lastIndexOf(`:${volumeTarget(volume)}`);

@@ -7,7 +7,7 @@ import type { ImageHost } from '../../images/obtain.ts';
 import { requireNodeImage } from '../../images/require-image.ts';
 import type { DesiredContainer } from '../../model/container.ts';
 import { balancerName } from '../../model/names.ts';
-import type { RolloutOptions } from '../context.ts';
+import type { ConvergeOptions } from '../converge/converge.ts';
 import type { Change } from '../converge/changes.ts';
 import { containersOf, serviceContainers } from '../converge/target.ts';
 import type { Orchestrator } from '../orchestrator.ts';
@@ -29,7 +29,7 @@ export async function applyApp(
   plan: AppPlan,
   found: Cluster,
   orchestrator: Orchestrator,
-  rollout: RolloutOptions,
+  rollout: ConvergeOptions,
   host: ImageHost,
 ): Promise<Release> {
   const { secrets } = plan;

@@ -21,16 +21,26 @@ export interface ComposeFile {
   readonly text: string;
 }
 
+export interface FoundFiles {
+  /** Empty if there are none. */
+  readonly files: readonly ComposeFile[];
+  /** The directory in which Compose finds the same files, and their `.env`. */
+  readonly directory: string;
+}
+
 /**
- * Returns the given files, else those in COMPOSE_FILE, else the nearest one in the directory or above it with its
- * override file. The result is empty if there are none.
+ * Finds the given files, else those in COMPOSE_FILE, else those of the nearest project in the directory or above it.
  *
  * @throws CliError `COMPOSE_FAILED` if a file cannot be read
  */
-export async function findComposeFiles(given: readonly string[], directory: string): Promise<ComposeFile[]> {
-  const named = given.length > 0 ? given : await configuredFiles(directory);
-  const paths = named.length > 0 ? named.map((path) => resolve(directory, path)) : defaultFiles(directory);
-  return await Promise.all(paths.map(async (path) => ({ path, text: await readText(path) })));
+export async function findComposeFiles(given: readonly string[], start: string): Promise<FoundFiles> {
+  const { paths, directory } = await findPaths(given, start);
+  return { files: await Promise.all(paths.map((path) => readComposeFile(resolve(directory, path)))), directory };
+}
+
+/** @throws CliError `COMPOSE_FAILED` */
+export async function readComposeFile(path: string): Promise<ComposeFile> {
+  return { path, text: await readText(path) };
 }
 
 /** Whether the files describe a deployment, rather than a project that only Compose runs. */
@@ -38,9 +48,12 @@ export function isAppFile(files: readonly ComposeFile[]): boolean {
   return files.some(({ text }) => /^[^#\n]*\bx-rollcall["']?\s*:/im.test(text));
 }
 
-async function configuredFiles(directory: string): Promise<string[]> {
-  const value = process.env['COMPOSE_FILE'] ?? (await dotEnvValue(join(directory, '.env')));
-  return value?.split(process.env['COMPOSE_PATH_SEPARATOR'] || delimiter).filter((path) => path !== '') ?? [];
+async function findPaths(given: readonly string[], directory: string): Promise<{ paths: string[]; directory: string }> {
+  const absolute = given.map((path) => resolve(directory, path));
+  if (absolute[0] !== undefined) return { paths: absolute, directory: dirname(absolute[0]) };
+  const configured = process.env['COMPOSE_FILE'] ?? (await dotEnvValue(join(directory, '.env')));
+  const paths = configured ? configured.split(process.env['COMPOSE_PATH_SEPARATOR'] || delimiter) : defaultFiles(directory);
+  return paths.length > 0 || dirname(directory) === directory ? { paths, directory } : await findPaths([], dirname(directory));
 }
 
 /** Only this line is parsed, because the rest of the file may be meant for another program. */
@@ -53,8 +66,7 @@ async function dotEnvValue(path: string): Promise<string | undefined> {
 function defaultFiles(directory: string): string[] {
   const first = (names: readonly string[]) => names.map((name) => join(directory, name)).find(existsSync);
   const main = first(NAMES);
-  if (main !== undefined) return [main, first(OVERRIDES) ?? []].flat();
-  return dirname(directory) === directory ? [] : defaultFiles(dirname(directory));
+  return main === undefined ? [] : [main, first(OVERRIDES) ?? []].flat();
 }
 
 async function readText(path: string): Promise<string> {

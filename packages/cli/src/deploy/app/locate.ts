@@ -5,7 +5,7 @@ import { CliError } from '../../model/errors.ts';
 import { EXTENSION, engineHost, extensionOf } from './file/extension.ts';
 import { issueProblems } from './file/problems.ts';
 import { Project, type ProjectSession } from './file/project.ts';
-import { isMapping } from './file/values.ts';
+import { mappingAt } from './file/values.ts';
 
 export interface ClusterLocation {
   readonly name: string;
@@ -51,9 +51,9 @@ async function readIdentity(project: Project): Promise<{ name: string; host: unk
 
 function identityOf(document: unknown): { name: string; host: unknown } {
   const extension = extensionOf(document);
-  const entries = Object.entries(isMapping(extension) ? extension : {});
+  const entries = Object.entries(mappingAt(extension));
   return {
-    name: isMapping(document) ? String(document['name'] ?? '') : '',
+    name: String(mappingAt(document)['name'] ?? ''),
     host: entries.find(([key]) => key.toLowerCase() === 'host')?.[1] ?? '',
   };
 }

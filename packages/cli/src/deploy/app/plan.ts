@@ -1,4 +1,7 @@
 /** Works out what a deploy of an app changes. Nothing here changes the cluster. */
+import { routeHolders } from '../converge/succession.ts';
+import { EXTENSION } from './file/extension.ts';
+import type { Problem } from './file/problems.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { rejectComposeCluster } from '../../cluster/compose-guard.ts';
 import { type SecretTexts, versionSecrets } from '../../cluster/secrets.ts';
@@ -75,11 +78,11 @@ export async function planApp(
   const specs = new Map([...named.services, ...named.plain].map((spec) => [spec.service, spec]));
   await requireRunnable([...specs.values()], engine);
   const resolving = app.services.map(
-    async ({ service, role, count, dependsOn, order, atATime }): Promise<ServiceTarget[]> => {
+    async ({ service, role, count, dependsOn }): Promise<ServiceTarget[]> => {
       const spec = specs.get(service);
       if (!spec) return [];
       const imageId = await runningImageId(containersOf({ service, role }, containers), spec.image, engine);
-      return [{ service, role, count, dependsOn, order, atATime, spec, imageId }];
+      return [{ service, role, count, dependsOn, spec, imageId }];
     },
   );
   const targets = (await Promise.all(resolving)).flat();
@@ -87,6 +90,7 @@ export async function planApp(
   const obsolete = unlisted.filter(
     (key) => specs.has(key.service) || containersOf(key, containers).some(({ spec }) => spec?.isFromFile),
   );
+  project.reject(takenRoutes(targets, containers.filter((each) => !specs.has(each.service) && !each.spec?.isFromFile)));
   return {
     targets,
     changes: planChanges(targets, obsolete, containers, failed),
@@ -120,6 +124,16 @@ async function completeSpecs(
     specs: completed.map(({ spec }) => spec),
     secrets: new Map(completed.flatMap(({ texts }) => [...texts])),
   };
+}
+
+/** @param others the containers of services that the deploy leaves alone */
+function takenRoutes(targets: readonly ServiceTarget[], others: readonly FoundContainer[]): Problem[] {
+  return targets.flatMap((target) =>
+    routeHolders(target, others).map(({ service }) => ({
+      path: ['services', target.service, EXTENSION, 'route'],
+      reason: `is taken by ${service}. Choose another, or run \`rollcall down --service ${service}\``,
+    })),
+  );
 }
 
 async function failedJobs(containers: readonly FoundContainer[], { engine }: Cluster): Promise<Set<string>> {

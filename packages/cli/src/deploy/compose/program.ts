@@ -87,12 +87,12 @@ export class Compose {
   }
 
   /** Resolves a project that is given as text, with the variables of the project in a directory. @returns YAML */
-  async configOf(text: string, directory: string): Promise<string> {
+  async configOf(text: string, project: string, directory: string): Promise<string> {
     const [file, ...plugin] = this.#program;
     const words = [
       ...plugin,
       '--project-name',
-      'probe',
+      project,
       '--project-directory',
       directory,
       '--file',

@@ -12,9 +12,10 @@ export interface Change extends ServiceKey {
   readonly count: number;
 }
 
-/** Whether the service gets a new spec, which is when its `before-deploy` and its jobs run. */
-export function isDeployed({ action, count }: Change): boolean {
-  return count > 0 && (action === 'create' || action === 'replace');
+/** Whether the service starts to run a new spec, which is when its `before-deploy` and its jobs run. */
+export function isDeployed({ action, count, countBefore }: Change): boolean {
+  // A spec that was deployed with 0 nodes has never run.
+  return count > 0 && (action === 'replace' || countBefore === 0);
 }
 
 /**

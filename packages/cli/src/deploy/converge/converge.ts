@@ -1,4 +1,7 @@
 /** Brings all services of an app to their desired state. A deploy and a rollback both end here. */
+import type { Order } from '../../model/order.ts';
+import { blocks, routeHolders } from './succession.ts';
+import { keptVolumesText, unusedVolumes } from '../volumes/unused.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { SecretTexts } from '../../cluster/secrets.ts';
 import type { ImageHost } from '../../images/obtain.ts';
@@ -8,7 +11,7 @@ import { type DesiredContainer, type FoundContainer, isLive, liveBalancers } fro
 import { CliError } from '../../model/errors.ts';
 import { volumeSource } from '../../model/mounts.ts';
 import { currentPrefix, serviceNodes } from '../../model/nodes.ts';
-import { safeOrder } from '../../model/order.ts';
+import { safeOrder } from '../../model/safe-order.ts';
 import type { RolloutOptions } from '../context.ts';
 import type { Orchestrator } from '../orchestrator.ts';
 import type { DesiredPlain } from '../plain/reconcile.ts';
@@ -27,6 +30,12 @@ export interface Convergence {
   readonly runsHooks: boolean;
 }
 
+export interface ConvergeOptions extends RolloutOptions {
+  /** These override the settings of every service. */
+  readonly order?: Order | undefined;
+  readonly 'at-a-time'?: number | undefined;
+}
+
 type Resolved = ServiceTarget & { readonly imageId: string };
 
 /**
@@ -37,40 +46,41 @@ type Resolved = ServiceTarget & { readonly imageId: string };
 export async function converge(
   { targets: given, changes, balancers, secrets, runsHooks }: Convergence,
   orchestrator: Orchestrator,
-  rollout: RolloutOptions,
+  rollout: ConvergeOptions,
   host: ImageHost,
 ): Promise<void> {
   const cluster = await orchestrator.read();
   const targets = await withImageIds(given, cluster, host);
   const options = { ...rollout, secrets };
-  const removals = changes.filter(({ action }) => action === 'remove');
-  const blocking = removals.filter((each) =>
-    blocksAny(containersOf(each, serviceContainers(cluster)), targets),
-  );
-  for (const removal of blocking) await orchestrator.removeService(removal, 'replaced');
+  const before = serviceContainers(cluster);
+  const removals = new Set(changes.filter(({ action }) => action === 'remove'));
   const hasBalancer = liveBalancers(cluster.containers).length > 0;
   for (const stage of planStages(targets, changes, { hasBalancer, runsHooks })) {
-    const current = await orchestrator.read();
     if (stage.do === 'balancers') {
-      if (balancers) await orchestrator.apply({ balancers, services: [] }, current, options);
+      if (balancers) await orchestrator.apply({ balancers, services: [] }, await orchestrator.read(), options);
     } else if (stage.do === 'before-deploy') {
-      await runHook(stage.target, secrets, orchestrator, current, host);
+      await runHook(stage.target, secrets, orchestrator, await orchestrator.read(), host);
     } else {
-      const plain = stage.targets
-        .filter(({ role }) => role === 'plain')
-        .map((each) => desiredPlain(each, targets));
-      const services = stage.targets
-        .filter(({ role }) => role === 'backend')
-        .map((each) => desiredNodes(each, current));
+      for (const removal of removals) {
+        if (!stage.targets.some((target) => blocks(containersOf(removal, before), target))) continue;
+        await orchestrator.removeService(removal, 'replaced');
+        removals.delete(removal);
+      }
+      const current = await orchestrator.read();
+      const ofRole = (role: string) => stage.targets.filter((each) => each.role === role);
+      const plain = ofRole('plain').map((each) => desiredPlain(each, targets));
+      const services = ofRole('backend').map((each) => desiredNodes(each, current, rollout));
+      const successors = stage.targets.filter((each) => routeHolders(each, current.containers).length > 0);
       await orchestrator.apply({ plain, services, together: true }, current, {
         ...options,
         waitForAll: isResumed(stage.targets, changes),
+        awaitingRoutes: successors.map(({ service }) => service),
       });
     }
   }
-  for (const removal of removals.filter((each) => !blocking.includes(each))) {
-    await orchestrator.removeService(removal, 'service removed');
-  }
+  for (const removal of removals) await orchestrator.removeService(removal, 'service removed');
+  const removed = changes.filter(({ action }) => action === 'remove').flatMap((each) => containersOf(each, before));
+  if (removed.length > 0) host.progress.print(keptVolumesText(unusedVolumes(removed, (await orchestrator.read()).all)));
 }
 
 /** Nodes that already exist may not be ready. */
@@ -95,24 +105,6 @@ async function withImageIds(
     resolved.push({ ...target, imageId });
   }
   return resolved;
-}
-
-/** A renamed service must stop before its successor takes its name, its host ports or its data. */
-function blocksAny(obsolete: readonly FoundContainer[], targets: readonly ServiceTarget[]): boolean {
-  const isExclusive = safeOrder(obsolete.filter(isLive), obsolete) === 'stop-first';
-  const written = obsolete.flatMap(({ mounts }) =>
-    mounts.filter(({ isWritable }) => isWritable).map(({ source }) => source),
-  );
-  const hostPorts = obsolete.flatMap(
-    ({ spec }) => spec?.extras?.ports?.map(({ hostPort }) => hostPort) ?? [],
-  );
-  return targets.some(
-    ({ service, spec }) =>
-      obsolete.some((each) => each.service === service) ||
-      spec.extras?.ports?.some(({ hostPort }) => hostPort !== '' && hostPorts.includes(hostPort)) ||
-      (isExclusive &&
-        Object.values(spec.volumes ?? {}).some((volume) => written.includes(volumeSource(volume) ?? ''))),
-  );
 }
 
 async function runHook(
@@ -144,9 +136,11 @@ function desiredPlain(
 }
 
 function desiredNodes(
-  { service, count, spec, imageId, order, atATime }: Resolved,
+  { service, count, spec, imageId }: Resolved,
   { containers }: Cluster,
+  options: ConvergeOptions,
 ): DesiredNodes {
+  const { order = spec.extras?.updateOrder, 'at-a-time': atATime = spec.extras?.updateParallelism } = options;
   const nodes = serviceNodes(containers, service);
   const stopsFirst = (order ?? safeOrder(nodes, nodes)) === 'stop-first';
   return {

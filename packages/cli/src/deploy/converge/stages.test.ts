@@ -65,6 +65,11 @@ it('scaling or starting a service runs no hook', () => {
   expect(stages([web], [running(web, { state: 'exited' })])).toEqual(['balancers', 'web']);
 });
 
+it('a spec that was deployed with 0 nodes runs its hook when it gets some', () => {
+  const placeholder = running(web, { state: 'created', isPlaceholder: true });
+  expect(stages([web], [placeholder])).toEqual(['hook of web', 'balancers', 'web']);
+});
+
 it('a job runs before anything is replaced, but only if it or a dependent has changed, or it has failed', () => {
   const migrate = target('migrate', 'plain', [], { isJob: true });
   const app = target('app', 'backend', ['migrate']);

@@ -17,10 +17,6 @@ export interface ServiceTarget {
   /** The image of the containers that already run `spec.image`; undefined if it is new or was rebuilt. */
   readonly imageId: string | undefined;
   readonly dependsOn: readonly Dependency[];
-  /** By default, the order that is safe for the nodes' volumes. */
-  readonly order?: Order | undefined;
-  /** By default all nodes at once, or one at a time if they stop first. */
-  readonly atATime?: number | undefined;
 }
 
 export type ServiceKey = Pick<ServiceTarget, 'service' | 'role'>;

@@ -71,7 +71,7 @@ export async function initAppFile(directory: string, options: InitOptions): Prom
 }
 
 async function findSource(directory: string, given: readonly string[]): Promise<Source> {
-  const [found] = await findComposeFiles(given, directory);
+  const [found] = (await findComposeFiles(given, directory)).files;
   const hasDockerfile = existsSync(join(directory, 'Dockerfile'));
   // A Compose file in a parent directory may belong to another project.
   const isElsewhere = found && given.length === 0 && relative(directory, found.path).startsWith('..');

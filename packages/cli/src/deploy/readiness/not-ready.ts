@@ -26,16 +26,18 @@ type Reason = Omit<NotReady, 'node'>;
  *
  * @param balancers the statuses of all running balancers
  * @param own the nodes' own statuses
+ * @param awaitingRoutes the services that need no route to be ready
  */
 export function notReady(
   nodes: readonly Pick<FoundContainer, 'node' | 'service'>[],
   balancers: Statuses,
   own: Statuses,
+  awaitingRoutes: readonly string[] = [],
 ): NotReady[] {
   return nodes.flatMap(({ node, service }) => {
     const status = own.get(node);
     const reasons =
-      service === undefined ? whyBalancerNotReady(status) : whyNotServing(node, service, status, balancers);
+      service === undefined ? whyBalancerNotReady(status) : whyNotServing(node, service, status, balancers, !awaitingRoutes.includes(service));
     if (reasons.length === 0) return [];
     return [
       {
@@ -58,6 +60,7 @@ function whyNotServing(
   service: string,
   own: ReadStatus | undefined,
   balancers: Statuses,
+  needsRoute: boolean,
 ): Reason[] {
   if (!own) return [because('it has not reported its status yet')];
   if (own.phase !== 'running') return [because(`it is ${own.phase}`)];
@@ -65,7 +68,7 @@ function whyNotServing(
   if (worker) return worker === 'ready' ? [] : [because(own.problem ?? 'its app is starting')];
   if (balancers.size === 0) return [because('no balancer is running')];
   return [...balancers].flatMap(([balancer, status]) => {
-    const reason = whyNotAt(node, service, own, status);
+    const reason = whyNotAt(node, service, own, status, needsRoute);
     return reason ? [{ ...reason, why: `at ${balancer}: ${reason.why}` }] : [];
   });
 }
@@ -75,10 +78,11 @@ function whyNotAt(
   service: string,
   own: ReadStatus,
   balancer: ReadStatus | undefined,
+  needsRoute: boolean,
 ): Reason | undefined {
   const view = balancerView(balancer);
   if (!view) return because('that balancer is starting');
-  const lacksRoutes = view.services.find((each) => each.service === service)?.routes.length === 0;
+  const lacksRoutes = needsRoute && view.services.find((each) => each.service === service)?.routes.length === 0;
   const refusals = refusedRoutes(service, view);
   if (lacksRoutes && refusals !== '') return { ...because(refusals), isRefused: true };
   // The server belongs to an earlier instance of the node.

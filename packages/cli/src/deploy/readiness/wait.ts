@@ -70,7 +70,7 @@ export async function untilReady(
     const { containers } = cluster;
     const awaited = await running.require(all, containers);
     const titles = new Map(awaited.map((each) => [each.node, displayName(each)]));
-    const { missing: outOfRotation, own } = await check(awaited, containers, engine);
+    const { missing: outOfRotation, own } = await check(awaited, containers, context);
     const inRotation = awaited.filter(({ node }) => !outOfRotation.some((each) => each.node === node));
     const missing = [...outOfRotation, ...((await verification?.health.check(inRotation)) ?? [])];
     const ended = await Promise.all(awaited.map((each) => exits.check(each, own.get(each.node))));
@@ -119,7 +119,7 @@ export async function readyNow(
   context: DeployContext,
 ): Promise<FoundContainer[]> {
   const live = containers.filter(isLive);
-  const { missing } = await check(live, (await context.read()).containers, context.engine);
+  const { missing } = await check(live, (await context.read()).containers, context);
   return live.filter(({ node }) => !missing.some((each) => each.node === node));
 }
 
@@ -150,13 +150,13 @@ export async function untilAllReady(
 async function check(
   awaited: readonly FoundContainer[],
   containers: readonly FoundContainer[],
-  engine: Engine,
+  { engine, awaitingRoutes }: DeployContext,
 ): Promise<{ missing: NotReady[]; own: Statuses }> {
   const [own, balancers] = await Promise.all([
     readStatuses(engine, awaited),
     readBalancers(engine, containers),
   ]);
-  return { missing: notReady(awaited, balancers, own), own };
+  return { missing: notReady(awaited, balancers, own, awaitingRoutes), own };
 }
 
 function shortened(why: string): string {

@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { type DesiredContainer, type FoundContainer, isLive } from '../../model/container.ts';
 import type { Mount } from '../../model/mounts.ts';
-import { safeOrder } from '../../model/order.ts';
+import { safeOrder } from '../../model/safe-order.ts';
 import { foundContainer } from '../../model/test-containers.ts';
 import { inheritedVolumes } from '../volumes/inherited.ts';
 import { plan } from './plan.ts';

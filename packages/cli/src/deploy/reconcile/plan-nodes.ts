@@ -8,7 +8,8 @@ import {
 import { isAnonymous } from '../../model/mounts.ts';
 import { byNumber, freeNames, isNumbered } from '../../model/names.ts';
 import { groupBySlot, type Slot } from '../../model/nodes.ts';
-import { type Order, safeOrder } from '../../model/order.ts';
+import { type Order } from '../../model/order.ts';
+import { safeOrder } from '../../model/safe-order.ts';
 import { type Batch, type Part, type Replacement, reason, remove, type Step } from './steps.ts';
 
 /** The desired state of a service: a number of identical nodes. */

@@ -1,9 +1,10 @@
+import type { Change } from '../converge/changes.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { ImageHost } from '../../images/obtain.ts';
 import { CliError, type CliErrorCode } from '../../model/errors.ts';
-import type { RolloutOptions } from '../context.ts';
+import type { ConvergeOptions } from '../converge/converge.ts';
 import { type Convergence, converge } from '../converge/converge.ts';
-import { serviceContainers } from '../converge/target.ts';
+import { isSameService, serviceContainers, serviceKeys } from '../converge/target.ts';
 import type { Orchestrator } from '../orchestrator.ts';
 import type { Release } from './release.ts';
 import { planRestoration } from './restore.ts';
@@ -21,7 +22,7 @@ export async function convergeOrRestore(
   convergence: Convergence,
   fallback: Release | undefined,
   orchestrator: Orchestrator,
-  rollout: RolloutOptions,
+  rollout: ConvergeOptions,
   host: ImageHost,
 ): Promise<void> {
   const before = await orchestrator.read();
@@ -29,7 +30,7 @@ export async function convergeOrRestore(
     await converge(convergence, orchestrator, rollout, host);
   } catch (error) {
     if (!(error instanceof CliError) || !fallback || FINAL.includes(error.code)) throw error;
-    const outcome = await restore(fallback, before, orchestrator, rollout, host).catch((second: unknown) => {
+    const outcome = await restore(fallback, convergence.changes, before, orchestrator, rollout, host).catch((second: unknown) => {
       if (!(second instanceof CliError)) throw second;
       return [
         `Returning to release ${fallback.number} failed: ${second.message}. Try \`rollcall rollback\`.`,
@@ -44,13 +45,18 @@ export async function convergeOrRestore(
 /** @returns the outcome, as advice */
 async function restore(
   release: Release,
+  attempted: readonly Change[],
   before: Cluster,
   orchestrator: Orchestrator,
-  rollout: RolloutOptions,
+  rollout: ConvergeOptions,
   host: ImageHost,
 ): Promise<string[]> {
   const restoration = await planRestoration(release, await orchestrator.read(), serviceContainers(before));
-  const changes = restoration.changes.filter(({ action }) => action !== 'start');
+  // An earlier, interrupted deploy may have changed more of the app. Services outside the app are left alone.
+  const fromFile = serviceKeys(serviceContainers(before).filter(({ spec }) => spec?.isFromFile));
+  const changes = restoration.changes.filter(
+    (change) => change.action !== 'start' && [...attempted, ...fromFile].some((each) => isSameService(each, change)),
+  );
   if (changes.length > 0) {
     host.progress.note(
       `returning ${changes.map(({ service }) => service).join(', ')} to release ${release.number}`,

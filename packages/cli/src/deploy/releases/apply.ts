@@ -7,7 +7,7 @@ import type { DesiredCluster } from '../reconcile/plan.ts';
 import { isUpToDate, NextRelease } from './record.ts';
 
 /**
- * Like `Orchestrator.apply`, and records a release if the spec or the image of a service changes.
+ * Like `Orchestrator.apply`, and records a release unless the cluster then runs the current one.
  *
  * @returns whether anything had to change
  */
@@ -24,7 +24,6 @@ export async function applyAsRelease(
     const nodes = serviceNodes(containers, each.service);
     return nodes.length === 0 || !nodes.every((node) => isUpToDate(node, each));
   });
-  if (changed.length === 0) return await orchestrator.apply(desired, found, options);
   for (const { service } of changed.filter(({ spec }) => spec.isFromFile)) {
     progress.warn(
       `a Compose file defines ${service}. This change skips its before-deploy, and the next \`rollcall deploy\` reverts it.`,

@@ -2,7 +2,7 @@
 import { tcpPortOf } from '@rollcall/membership';
 import type { Engine } from '../../engine/engine.ts';
 import type { FoundContainer, Spec } from '../../model/container.ts';
-import { volumeTarget } from '../../model/mounts.ts';
+import { isReadOnlyVolume, volumeTarget } from '../../model/mounts.ts';
 import { routesVariable } from '../../model/service-variables.ts';
 
 /** Where the nodes of a service write data. */
@@ -22,9 +22,8 @@ export async function readStorage(engine: Engine, spec: Spec, imageId: string): 
   const declared = Object.fromEntries((await engine.imageVolumes(imageId)).map((path) => [path, path]));
   const volumes = Object.values({ ...declared, ...spec.volumes });
   const isAnonymous = (volume: string) => volumeTarget(volume) === volume;
-  const isReadOnly = (volume: string) => /[:,]ro(,|$)/.test(volume.slice(volume.lastIndexOf(':')));
   return {
-    shared: volumes.filter((volume) => !isAnonymous(volume) && !isReadOnly(volume)).map(volumeTarget),
+    shared: volumes.filter((volume) => !isAnonymous(volume) && !isReadOnlyVolume(volume)).map(volumeTarget),
     separate: volumes.filter(isAnonymous),
     isTcp: routes.some((route) => tcpPortOf(route) !== undefined),
   };

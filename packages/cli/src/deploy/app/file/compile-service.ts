@@ -166,12 +166,11 @@ function nodeService(base: AppService, keys: NodeKeys, own: ServiceExtension, re
   return {
     ...base,
     role: 'backend',
-    order,
-    // In Compose, 0 means all at once.
-    atATime: parallelism === 0 ? Math.max(1, base.count) : parallelism,
     spec: {
       ...base.spec,
       env,
+      // In Compose, a parallelism of 0 means all at once, which is the default here.
+      extras: { ...base.spec.extras, ...(order && { updateOrder: order }), ...(parallelism && { updateParallelism: parallelism }) },
       ...(routes.length > 0 && { routes }),
       ...(beforeDeploy.length > 0 && { beforeDeploy }),
     },

@@ -12,7 +12,7 @@ import {
 } from './extension.ts';
 import { type ProjectKeys, projectKeys } from './keys.ts';
 import { issueProblems, type Problem } from './problems.ts';
-import { isMapping } from './values.ts';
+import { isMapping, mappingAt } from './values.ts';
 
 /** The app is undefined if there are problems. */
 export interface Compiled {
@@ -53,14 +53,14 @@ export function compileApp(document: unknown): Compiled {
 }
 
 function servicesOf(document: unknown): Record<string, unknown> {
-  return isMapping(document) && isMapping(document['services']) ? document['services'] : {};
+  return mappingAt(mappingAt(document)['services']);
 }
 
 function awaitedJobs(definition: unknown): string[] {
   const dependencies =
-    isMapping(definition) && isMapping(definition['depends_on']) ? definition['depends_on'] : {};
+    mappingAt(mappingAt(definition)['depends_on']);
   return Object.entries(dependencies)
-    .filter(([, each]) => isMapping(each) && each['condition'] === 'service_completed_successfully')
+    .filter(([, each]) => mappingAt(each)['condition'] === 'service_completed_successfully')
     .map(([service]) => service);
 }
 

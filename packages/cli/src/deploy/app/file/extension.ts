@@ -4,19 +4,19 @@ import { closest } from '../../../model/closest.ts';
 import { parseAddress } from '../../../model/networks.ts';
 import { checkVariable, NO_PORT, routesVariable } from '../../../model/service-variables.ts';
 import type { Problem } from './problems.ts';
-import { boolean, integer, isMapping, mapping, port, scalar, text, texts } from './values.ts';
+import { boolean, integer, isMapping, mappingAt, mapping, port, scalar, text, texts } from './values.ts';
 
 export const EXTENSION = 'x-rollcall';
 
 /** Returns the value of `x-rollcall` in any letter case: null if it is empty, undefined if it is absent. */
 export function extensionOf(parent: unknown): unknown {
-  const entries = Object.entries(isMapping(parent) ? parent : {});
+  const entries = Object.entries(mappingAt(parent));
   return entries.find(([key]) => key.toLowerCase() === EXTENSION)?.[1];
 }
 
 /** Compose accepts any `x-` key, so a typo would silently turn a service into a plain container. */
 export function misspelledExtensions(parent: unknown, at: readonly string[]): Problem[] {
-  return Object.keys(isMapping(parent) ? parent : {})
+  return Object.keys(mappingAt(parent))
     .filter((key) => /^x-r.{5,}/i.test(key) && key.toLowerCase() !== EXTENSION && closest(key, [EXTENSION]))
     .map((key) => ({ path: [...at, key], reason: `is unknown; did you mean ${EXTENSION}?` }));
 }
@@ -64,7 +64,6 @@ function asList(one: typeof text) {
 
 const route = v.pipe(
   v.unknown(),
-  // Compose appends the lists of override files, so staging would keep the production host.
   v.check((value) => !Array.isArray(value), 'must be one string, with commas between the routes'),
   v.transform((value) => (Array.isArray(value) ? '' : value)),
   scalar(

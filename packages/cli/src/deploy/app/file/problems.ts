@@ -1,7 +1,7 @@
 /** What is wrong in an app file, and where. */
 import { relative } from 'node:path';
 import type * as v from 'valibot';
-import { parseDocument } from 'yaml';
+import { parseWritten } from './yaml.ts';
 import { counted } from '../../../model/counted.ts';
 import { CliError } from '../../../model/errors.ts';
 import type { ComposeFile } from '../find-files.ts';
@@ -27,7 +27,7 @@ export function problemLines(
   files: readonly ComposeFile[],
   directory: string,
 ): string[] {
-  const documents = files.map(({ path, text }) => ({ path, content: parseLoosely(text) }));
+  const documents = files.map(({ path, text }) => ({ path, content: parseWritten(text) }));
   const lines = problems.map(({ path, reason }) => {
     // The last file that has most of the path is the one that set the key.
     const depths = documents.map(({ content }) => depthIn(content, path));
@@ -44,15 +44,6 @@ export function invalidFile(lines: readonly string[]): CliError {
   return new CliError('APP_FILE_INVALID', `the Compose file has ${counted(lines.length, 'problem')}`, {
     advice: [...lines, 'Nothing was changed. See docs/reference/app-file.md for the supported keys.'],
   });
-}
-
-/** Compose has accepted the file, so a failure here only makes the file name in a message less precise. */
-function parseLoosely(text: string): unknown {
-  try {
-    return parseDocument(text, { merge: true }).toJS();
-  } catch {
-    return undefined;
-  }
 }
 
 function depthIn(content: unknown, [key, ...rest]: readonly string[]): number {

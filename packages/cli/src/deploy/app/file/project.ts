@@ -1,6 +1,9 @@
 /** A Compose project on disk. Compose itself merges and interpolates its files. */
 import { dirname } from 'node:path';
-import { parse } from 'yaml';
+import { EXTENSION, extensionOf } from './extension.ts';
+import { type Extensions, mergedExtensions, withExtensions } from './merge.ts';
+import { type Mapping, mappingAt } from './values.ts';
+import { parseResolved, parseWritten } from './yaml.ts';
 import { CliError } from '../../../model/errors.ts';
 import { Compose } from '../../compose/program.ts';
 import { type ComposeFile, findComposeFiles, isAppFile } from '../find-files.ts';
@@ -26,9 +29,10 @@ export class Project {
    */
   static async find(given: readonly string[], session: ProjectSession): Promise<Project | undefined> {
     const { signal, directory = process.cwd() } = session;
-    const files = await findComposeFiles(given, directory);
+    const { files, directory: found } = await findComposeFiles(given, directory);
     if (!isAppFile(files)) return undefined;
-    return new Project(files, await Compose.find(given, signal, directory), directory);
+    const named = given.length > 0 ? files.map(({ path }) => path) : [];
+    return new Project(files, await Compose.find(named, signal, found), directory);
   }
 
   private constructor(files: readonly ComposeFile[], compose: Compose, workingDirectory: string) {
@@ -41,31 +45,49 @@ export class Project {
   /**
    * @param options options of `docker compose config`
    * @param name overrides the project's name
-   * @throws CliError `COMPOSE_FAILED`
+   * @throws CliError `APP_FILE_INVALID`, `COMPOSE_FAILED`
    */
   async read(
     options: readonly string[] = [],
     name?: string,
   ): Promise<{ document: unknown; warnings: string[] }> {
-    const { yaml, warnings } = await this.compose.config(options, name);
-    // Compose doubles every dollar sign, so that it can read its own output.
-    const text = options.includes('--no-interpolate') ? yaml : yaml.replaceAll('$$', () => '$');
-    try {
-      return { document: parse(text, { logLevel: 'error', prettyErrors: false }), warnings };
-    } catch (cause) {
-      throw new CliError('COMPOSE_FAILED', '`docker compose config` did not print valid YAML', {
-        advice: 'Try another version of Docker Compose.',
-        cause,
-      });
-    }
+    const [{ yaml, warnings }, merged] = await Promise.all([this.compose.config(options, name), mergedExtensions(this.files)]);
+    this.reject(this.#unsetVariables(warnings));
+    const isInterpolated = !options.includes('--no-interpolate');
+    const document = parseOutput(yaml, isInterpolated);
+    if (!merged.top && Object.keys(merged.services).length === 0) return { document, warnings };
+    const project = String(mappingAt(document)['name']);
+    const resolved = isInterpolated ? (await this.#resolve({ 'x-merged': merged }, project))['x-merged'] : merged;
+    return { document: withExtensions(document, resolved as Extensions), warnings };
   }
 
   /** Returns a variable as Compose sees it: from the shell, or else from the project's `.env`. */
   async variable(name: string): Promise<string | undefined> {
-    const probe = JSON.stringify({ services: { probe: { image: 'probe', environment: [name] } } });
-    const yaml = await this.compose.configOf(probe, this.directory);
-    const value: unknown = parse(yaml.replaceAll('$$', () => '$'))?.services?.probe?.environment?.[name];
-    return typeof value === 'string' ? value : undefined;
+    const { services } = await this.#resolve({ services: { probe: { image: 'probe', environment: [name] } } }, 'probe');
+    const value = mappingAt(mappingAt(mappingAt(services)['probe'])['environment'])[name];
+    return value === undefined || value === null ? undefined : String(value);
+  }
+
+  /** Has Compose interpolate a document with this project's variables. */
+  async #resolve(document: object, project: string): Promise<Mapping> {
+    const text = JSON.stringify({ services: { probe: { image: 'probe' } }, ...document });
+    return mappingAt(parseOutput(await this.compose.configOf(text, project, this.directory), true));
+  }
+
+  /** An empty name or host would silently select another cluster. */
+  #unsetVariables(warnings: readonly string[]): Problem[] {
+    const unset = warnings.flatMap((warning) => /^The "(\w+)" variable is not set/.exec(warning)?.[1] ?? []);
+    const written = unset.length === 0 ? [] : this.files.map(({ text }) => mappingAt(parseWritten(text)));
+    const places = [
+      { path: ['name'], values: written.map((each) => each['name']) },
+      { path: [EXTENSION, 'host'], values: written.map((each) => mappingAt(extensionOf(each))['host']) },
+    ];
+    return places.flatMap(({ path, values }) => {
+      const words = String(values.findLast((value) => value !== undefined)).match(/(?<=\$\{?)\w+/g);
+      return unset
+        .filter((name) => words?.includes(name))
+        .map((name) => ({ path, reason: `needs the variable ${name}. Set it, or give it a default: \${${name}:-}` }));
+    });
   }
 
   /** Describes each problem with its file, service and key. */
@@ -76,5 +98,16 @@ export class Project {
   /** @throws CliError `APP_FILE_INVALID` unless there are no problems */
   reject(problems: readonly Problem[]): void {
     if (problems.length > 0) throw invalidFile(this.describe(problems));
+  }
+}
+
+function parseOutput(yaml: string, isEscaped: boolean): unknown {
+  try {
+    return parseResolved(yaml, isEscaped);
+  } catch (cause) {
+    throw new CliError('COMPOSE_FAILED', '`docker compose config` did not print valid YAML', {
+      advice: 'Try another version of Docker Compose.',
+      cause,
+    });
   }
 }

@@ -2,7 +2,14 @@
 import * as v from 'valibot';
 import { didYouMean } from '../../../model/closest.ts';
 
-export function isMapping(value: unknown): value is Readonly<Record<string, unknown>> {
+export type Mapping = Readonly<Record<string, unknown>>;
+
+/** Returns an empty mapping for any other value. */
+export function mappingAt(value: unknown): Mapping {
+  return isMapping(value) ? value : {};
+}
+
+export function isMapping(value: unknown): value is Mapping {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
@@ -109,7 +116,7 @@ export function mapping<const Entries extends v.ObjectEntries>(entries: Entries,
 }
 
 function withoutIgnored(value: unknown, isOwn: boolean): Record<string, unknown> {
-  const entries = Object.entries(isMapping(value) ? value : {}).filter(([, each]) => each !== null);
+  const entries = Object.entries(mappingAt(value)).filter(([, each]) => each !== null);
   // Compose's own keys have underscores, so people write them in Rollcall's, too.
   if (isOwn)
     return Object.fromEntries(entries.map(([key, each]) => [key.toLowerCase().replaceAll('_', '-'), each]));

@@ -1,0 +1,45 @@
+/** Parses the YAML of Compose files. */
+import { type Document, isMap, isNode, parseDocument, Scalar, visit } from 'yaml';
+
+/** Marks a mapping with Compose's tag `!override`, which replaces that of an earlier file instead of merging with it. */
+export const OVERRIDE = '!override';
+
+/**
+ * Parses what `docker compose config` prints.
+ *
+ * @param isEscaped Compose has doubled every dollar sign, as it does after interpolating
+ * @throws Error for invalid YAML
+ */
+export function parseResolved(yaml: string, isEscaped: boolean): unknown {
+  const document = parseKeepingText(isEscaped ? yaml.replaceAll('$$', () => '$') : yaml);
+  const [error] = document.errors;
+  if (error) throw error;
+  return document.toJS();
+}
+
+/** Parses a file as the user wrote it. `!reset` becomes null. Returns undefined for invalid YAML, which Compose reports. */
+export function parseWritten(yaml: string): unknown {
+  const document = parseKeepingText(yaml);
+  visit(document, {
+    Pair(_, pair) {
+      if (isNode(pair.value) && pair.value.tag === '!reset') pair.value = new Scalar(null);
+      else if (isMap(pair.value) && pair.value.tag === OVERRIDE) pair.value.set(OVERRIDE, true);
+    },
+  });
+  try {
+    return document.toJS({ maxAliasCount: 10_000 });
+  } catch {
+    return undefined;
+  }
+}
+
+/** Compose does not quote a string that is too large to be a number in Go, such as the commit `123e4567`. */
+function parseKeepingText(yaml: string): Document {
+  const document = parseDocument(yaml, { merge: true, prettyErrors: false, logLevel: 'error' });
+  visit(document, {
+    Scalar(_, scalar) {
+      if (typeof scalar.value === 'number' && String(scalar.value) !== scalar.source) scalar.value = scalar.source;
+    },
+  });
+  return document;
+}
