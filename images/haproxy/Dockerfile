@@ -13,5 +13,8 @@ COPY role/ /opt/rollcall/role/
 RUN node /opt/rollcall/node_modules/@rollcall/handler/dist/compile.js
 USER 7373:7373
 
+# The CLI checks this before it sets ROLLCALL_SERVICE_NAMES, which an older balancer would reject.
+LABEL rollcall.service-names=supported
+
 # HTTP, HTTPS, the dashboard and metrics, and the runtime API (disabled by default).
 EXPOSE 80 443 1936 9999

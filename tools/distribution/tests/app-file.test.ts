@@ -225,7 +225,14 @@ test('an override file in COMPOSE_FILE is merged key by key, also from a subdire
 
 test('a database is not started on a volume that another container writes to', async () => {
   const [http, stats] = await threeFreePorts();
-  await write('staging.yaml', JSON.stringify({ name: `${name}-staging`, 'x-rollcall': { http, stats }, volumes: { data: { name: `${name}_data` } } }));
+  await write(
+    'staging.yaml',
+    JSON.stringify({
+      name: `${name}-staging`,
+      'x-rollcall': { http, stats },
+      volumes: { data: { name: `${name}_data` } },
+    }),
+  );
   const output = await run('rollcall deploy -f docker-compose.yml -f staging.yaml');
   expect(output).toContain(`because the container ${name}-db1 writes to it [VOLUME_IN_USE]`);
 });

@@ -1,9 +1,8 @@
 import type { Cluster } from '../cluster/cluster.ts';
 import { requireBalancer, requireCluster } from '../cluster/lookup.ts';
-import { serviceContainers } from '../deploy/converge/target.ts';
 import { convergeOrRestore } from '../deploy/releases/all-or-nothing.ts';
 import { History } from '../deploy/releases/history.ts';
-import { type Release, runsRelease } from '../deploy/releases/release.ts';
+import type { Release } from '../deploy/releases/release.ts';
 import { planRestoration } from '../deploy/releases/restore.ts';
 import { CliError } from '../model/errors.ts';
 import { rollbackPlanText } from '../output/plan-text.ts';
@@ -71,7 +70,11 @@ export const rollback = defineCommand({
 });
 
 /** @throws CliError `RELEASE_UNKNOWN` */
-async function chooseRelease(wanted: number | undefined, history: History, cluster: Cluster): Promise<Release> {
+async function chooseRelease(
+  wanted: number | undefined,
+  history: History,
+  cluster: Cluster,
+): Promise<Release> {
   const { current, releases } = history;
   const release = history.find(wanted ?? (current && (await defaultRelease(current, cluster))));
   if (release) return release;

@@ -1,5 +1,4 @@
 import { posix } from 'node:path';
-import type { Readable } from 'node:stream';
 import {
   archiveOf,
   type Docker,
@@ -7,7 +6,6 @@ import {
   type ExecConnection,
   entriesOf,
   execIn,
-  linesOf,
   openExec,
   statusOf,
 } from '@rollcall/docker';
@@ -18,6 +16,7 @@ import type { Mount } from '../model/mounts.ts';
 import { type ContainerDefaults, readContainerDefaults } from './container-defaults.ts';
 import { containerOptions } from './container-options.ts';
 import { DockerImageStore } from './docker-image-store.ts';
+import { logLines, timedStdout } from './docker-logs.ts';
 import { DockerProcesses } from './docker-processes.ts';
 import { DockerVolumeStore } from './docker-volume-store.ts';
 import type {
@@ -37,7 +36,6 @@ import { engineError, isNotRunning } from './engine-error.ts';
 import { asContainer, asHealth, asLife, disposableVolumes } from './inspection.ts';
 import { parsePlatform } from './platform.ts';
 import { withVolumes } from './remount.ts';
-import { stdoutLines } from './stdout-lines.ts';
 
 /** A Docker engine, or one with a compatible API. */
 export class DockerEngine extends DockerImageStore implements Engine {
@@ -259,50 +257,11 @@ export class DockerEngine extends DockerImageStore implements Engine {
     }
   }
 
-  async *logs(id: string, wanted: LogOptions): AsyncGenerator<string> {
-    const { follow, tail, timestamps = false, signal } = wanted;
-    const container = this.docker.getContainer(id);
-    const lines = tail === 'all' ? {} : { tail };
-    const options = {
-      stdout: wanted.stream !== 'stderr',
-      stderr: wanted.stream !== 'stdout',
-      timestamps,
-      ...lines,
-    };
-    const what = "read a container's log";
-    if (!follow) {
-      const all = await this.ask(what, container.logs({ ...options, follow: false }));
-      for await (const { text } of linesOf([all])) yield text;
-      return;
-    }
-    const given = { ...options, follow: true as const, ...(signal && { abortSignal: signal }) };
-    const stream = (await this.ask(what, container.logs(given))) as Readable;
-    try {
-      for await (const { text } of linesOf(stream)) yield text;
-    } catch (error) {
-      if (!signal?.aborted) throw engineError(this.host, what, error);
-    } finally {
-      stream.destroy();
-    }
+  logs(id: string, options: LogOptions): AsyncIterable<string> {
+    return logLines(this.docker.getContainer(id), this.host, options);
   }
 
-  async *stdout(id: string, { follow, signal, since }: StdoutOptions): AsyncGenerator<StdoutLine> {
-    const container = this.docker.getContainer(id);
-    const seconds = since ? { since: Math.floor(Date.parse(since) / 1000) } : {};
-    const options = { stdout: true, stderr: false, timestamps: true, ...seconds };
-    const what = "read a container's log";
-    if (!follow) {
-      yield* stdoutLines([await this.ask(what, container.logs({ ...options, follow: false }))]);
-      return;
-    }
-    const given = { ...options, follow: true as const, ...(signal && { abortSignal: signal }) };
-    const stream = (await this.ask(what, container.logs(given))) as Readable;
-    try {
-      yield* stdoutLines(stream);
-    } catch (error) {
-      if (!signal?.aborted) throw engineError(this.host, what, error);
-    } finally {
-      stream.destroy();
-    }
+  stdout(id: string, options: StdoutOptions): AsyncIterable<StdoutLine> {
+    return timedStdout(this.docker.getContainer(id), this.host, options);
   }
 }

@@ -1,6 +1,6 @@
-import { ORDERS } from './order.ts';
 import { isDeepStrictEqual } from 'node:util';
 import * as v from 'valibot';
+import { ORDERS } from './order.ts';
 
 const words = v.array(v.string());
 

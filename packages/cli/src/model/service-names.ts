@@ -6,6 +6,9 @@ export const BALANCERS_ALIAS = 'rollcall-balancers';
 
 export const SERVICE_NAMES_ON: Environment = { ROLLCALL_SERVICE_NAMES: 'on' };
 
+/** Balancer images that can serve calls by name have this label. */
+export const SERVICE_NAMES_LABEL = 'rollcall.service-names';
+
 export function servesNames(env: Environment): boolean {
   return env['ROLLCALL_SERVICE_NAMES']?.trim().toLowerCase() === 'on';
 }

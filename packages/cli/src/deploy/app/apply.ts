@@ -4,17 +4,14 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { ImageHost } from '../../images/obtain.ts';
-import { requireNodeImage } from '../../images/require-image.ts';
-import type { DesiredContainer } from '../../model/container.ts';
-import { balancerName } from '../../model/names.ts';
-import type { ConvergeOptions } from '../converge/converge.ts';
 import type { Change } from '../converge/changes.ts';
+import type { ConvergeOptions } from '../converge/converge.ts';
 import { containersOf, serviceContainers } from '../converge/target.ts';
 import type { Orchestrator } from '../orchestrator.ts';
-import { requireAddresses } from '../ports/address.ts';
 import { convergeOrRestore } from '../releases/all-or-nothing.ts';
 import { NextRelease } from '../releases/record.ts';
 import type { Release } from '../releases/release.ts';
+import { withBalancerImages } from './balancers.ts';
 import type { AppPlan, LoadedApp } from './plan.ts';
 import { createVolumes } from './volumes.ts';
 
@@ -39,14 +36,10 @@ export async function applyApp(
   ]);
   const changes = [...plan.changes, ...unverified(plan, found, next)];
   if (changes.length + plan.balancerChanges.length > 0) {
-    const balancers = plan.balancerChanges.length > 0 ? await desiredBalancers(plan, found, host) : undefined;
-    const [first] = balancers ?? [];
-    if (first)
-      await requireAddresses(
-        { bind: app.cluster.bind, 'stats-bind': app.cluster['stats-bind'] },
-        first.imageId,
-        found.engine,
-      );
+    const balancers =
+      plan.balancerChanges.length > 0
+        ? await withBalancerImages(plan.balancers, app, found, host)
+        : undefined;
     await createVolumes(app, found);
     const targets = plan.targets.map((target) => ({ ...target, spec: next.stamp(target) }));
     const convergence = { targets, changes, balancers, secrets, runsHooks: true };
@@ -70,22 +63,6 @@ function unverified({ targets, changes }: AppPlan, found: Cluster, next: NextRel
       countBefore: count,
       count,
     }));
-}
-
-async function desiredBalancers(
-  { balancers }: AppPlan,
-  { engine, containers }: Cluster,
-  host: ImageHost,
-): Promise<DesiredContainer[]> {
-  const desired: DesiredContainer[] = [];
-  for (const [index, spec] of balancers.entries()) {
-    const node = balancerName(index);
-    const peers = containers.filter((each) => each.role === 'balancer' && each.spec?.image === spec.image);
-    const model = peers.find((each) => each.node === node) ?? peers[0];
-    const imageId = model?.imageId ?? (await requireNodeImage(engine, spec.image, host));
-    desired.push({ node, role: 'balancer', spec, imageId });
-  }
-  return desired;
 }
 
 /** Undefined outside a Git repository. */

@@ -1,14 +1,21 @@
 /** The balancers of an app. Unlike an omitted option of `rollcall up`, an omitted key means its default. */
+
 import { homedir } from 'node:os';
 import { resolve } from 'node:path';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { tcpPortsOf } from '../../cluster/overview/services.ts';
 import { servesDns } from '../../engine/create-options.ts';
-import type { Spec } from '../../model/container.ts';
+import type { Engine } from '../../engine/engine.ts';
+import { type ImageHost, obtainImage } from '../../images/obtain.ts';
+import { requireNodeImage } from '../../images/require-image.ts';
+import type { DesiredContainer, Spec } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
 import { volumeSource } from '../../model/mounts.ts';
+import { balancerName } from '../../model/names.ts';
 import { withIpv6Network } from '../../model/networks.ts';
+import { SERVICE_NAMES_LABEL, servesNames } from '../../model/service-names.ts';
 import { balancerVolumes, DEFAULT_BALANCER_IMAGE } from '../desired/balancers.ts';
+import { requireAddresses } from '../ports/address.ts';
 import { choosePorts, firstBalancerPorts, requireDnsPort } from '../ports/balancer-ports.ts';
 import { portHolder } from '../ports/port-holder.ts';
 import type { App } from './file/app.ts';
@@ -73,4 +80,43 @@ function mountedVolumes(given: readonly string[], project: Project): Pick<Spec, 
     if (error instanceof CliError) reject(error.message.replace('--balancer-volume ', ''));
     throw error;
   }
+}
+
+/**
+ * Obtains the balancers' image, and checks what needs one. A balancer keeps its version, which `rollcall upgrade`
+ * changes, unless it is from before the cluster was deployed from a file.
+ *
+ * @throws CliError `IMAGE_ABSENT`, `IMAGE_UNFIT`, `USAGE`
+ */
+export async function withBalancerImages(
+  specs: readonly Spec[],
+  { cluster: keys }: App,
+  { engine, containers }: Cluster,
+  host: ImageHost,
+): Promise<DesiredContainer[]> {
+  const desired: DesiredContainer[] = [];
+  for (const [index, spec] of specs.entries()) {
+    const node = balancerName(index);
+    const peers = containers.filter((each) => each.spec?.image === spec.image && servesNames(each.spec.env));
+    const model = peers.find((each) => each.node === node) ?? peers[0];
+    desired.push({
+      node,
+      role: 'balancer',
+      spec,
+      imageId: model?.imageId ?? (await currentImage(spec.image, engine, host)),
+    });
+  }
+  const [first] = desired;
+  if (first)
+    await requireAddresses({ bind: keys.bind, 'stats-bind': keys['stats-bind'] }, first.imageId, engine);
+  return desired;
+}
+
+async function currentImage(image: string, engine: Engine, host: ImageHost): Promise<string> {
+  if (image === DEFAULT_BALANCER_IMAGE) await obtainImage(engine, image, host);
+  const id = await requireNodeImage(engine, image, host);
+  if ((await engine.finishedImage(id))?.config.Labels?.[SERVICE_NAMES_LABEL] !== undefined) return id;
+  throw new CliError('IMAGE_UNFIT', `the image "${image}" at ${engine.host} is too old for a Compose file`, {
+    advice: `Replace it with a current ${DEFAULT_BALANCER_IMAGE}, or rebuild it from one. Nothing was changed.`,
+  });
 }

@@ -35,7 +35,10 @@ export interface FoundFiles {
  */
 export async function findComposeFiles(given: readonly string[], start: string): Promise<FoundFiles> {
   const { paths, directory } = await findPaths(given, start);
-  return { files: await Promise.all(paths.map((path) => readComposeFile(resolve(directory, path)))), directory };
+  return {
+    files: await Promise.all(paths.map((path) => readComposeFile(resolve(directory, path)))),
+    directory,
+  };
 }
 
 /** @throws CliError `COMPOSE_FAILED` */
@@ -48,12 +51,19 @@ export function isAppFile(files: readonly ComposeFile[]): boolean {
   return files.some(({ text }) => /^[^#\n]*\bx-rollcall["']?\s*:/im.test(text));
 }
 
-async function findPaths(given: readonly string[], directory: string): Promise<{ paths: string[]; directory: string }> {
+async function findPaths(
+  given: readonly string[],
+  directory: string,
+): Promise<{ paths: string[]; directory: string }> {
   const absolute = given.map((path) => resolve(directory, path));
   if (absolute[0] !== undefined) return { paths: absolute, directory: dirname(absolute[0]) };
   const configured = process.env['COMPOSE_FILE'] ?? (await dotEnvValue(join(directory, '.env')));
-  const paths = configured ? configured.split(process.env['COMPOSE_PATH_SEPARATOR'] || delimiter) : defaultFiles(directory);
-  return paths.length > 0 || dirname(directory) === directory ? { paths, directory } : await findPaths([], dirname(directory));
+  const paths = configured
+    ? configured.split(process.env['COMPOSE_PATH_SEPARATOR'] || delimiter)
+    : defaultFiles(directory);
+  return paths.length > 0 || dirname(directory) === directory
+    ? { paths, directory }
+    : await findPaths([], dirname(directory));
 }
 
 /** Only this line is parsed, because the rest of the file may be meant for another program. */

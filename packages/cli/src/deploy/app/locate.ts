@@ -1,7 +1,9 @@
 /** Finds the cluster that a command is for. */
+
 import * as v from 'valibot';
 import { DEFAULT_CLUSTER } from '../../model/defaults.ts';
 import { CliError } from '../../model/errors.ts';
+import { isClusterName } from '../../model/names.ts';
 import { EXTENSION, engineHost, extensionOf } from './file/extension.ts';
 import { issueProblems } from './file/problems.ts';
 import { Project, type ProjectSession } from './file/project.ts';
@@ -42,10 +44,9 @@ async function readIdentity(project: Project): Promise<{ name: string; host: unk
   try {
     return identityOf((await project.read()).document);
   } catch (error) {
-    const raw = await project.read(['--no-interpolate']).catch(() => undefined);
-    const identity = raw && identityOf(raw.document);
-    if (!identity || identity.name === '' || JSON.stringify(identity).includes('$')) throw error;
-    return identity;
+    const written = await project.read(['--no-interpolate']).catch(() => Promise.reject(error));
+    const identity = identityOf(written.document);
+    return await project.interpolate(identity, isClusterName(identity.name) ? identity.name : undefined);
   }
 }
 

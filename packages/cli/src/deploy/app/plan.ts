@@ -1,7 +1,5 @@
 /** Works out what a deploy of an app changes. Nothing here changes the cluster. */
-import { routeHolders } from '../converge/succession.ts';
-import { EXTENSION } from './file/extension.ts';
-import type { Problem } from './file/problems.ts';
+
 import type { Cluster } from '../../cluster/cluster.ts';
 import { rejectComposeCluster } from '../../cluster/compose-guard.ts';
 import { type SecretTexts, versionSecrets } from '../../cluster/secrets.ts';
@@ -10,6 +8,7 @@ import { balancerName } from '../../model/names.ts';
 import { newestNode } from '../../model/nodes.ts';
 import { type Change, planChanges } from '../converge/changes.ts';
 import { runningImageId } from '../converge/running-image.ts';
+import { routeHolders } from '../converge/succession.ts';
 import {
   containersOf,
   isSameService,
@@ -21,6 +20,8 @@ import { requireOwnNetwork } from '../reconcile/networks.ts';
 import { requireRunnable } from '../reconcile/require-runnable.ts';
 import { balancerSpecs } from './balancers.ts';
 import type { App } from './file/app.ts';
+import { EXTENSION } from './file/extension.ts';
+import type { Problem } from './file/problems.ts';
 import type { Project } from './file/project.ts';
 import type { PreparedImage } from './images.ts';
 import type { FileContents } from './read-app.ts';
@@ -90,7 +91,12 @@ export async function planApp(
   const obsolete = unlisted.filter(
     (key) => specs.has(key.service) || containersOf(key, containers).some(({ spec }) => spec?.isFromFile),
   );
-  project.reject(takenRoutes(targets, containers.filter((each) => !specs.has(each.service) && !each.spec?.isFromFile)));
+  project.reject(
+    takenRoutes(
+      targets,
+      containers.filter((each) => !specs.has(each.service) && !each.spec?.isFromFile),
+    ),
+  );
   return {
     targets,
     changes: planChanges(targets, obsolete, containers, failed),

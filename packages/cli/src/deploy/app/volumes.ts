@@ -1,20 +1,18 @@
 /** The named volumes of an app. They have the names that Compose gives them, so existing data is found. */
-import type { EngineContainer } from '../../model/engine-container.ts';
-import { ONE_OFF_LABEL } from '../../model/one-off.ts';
-import { isRunning } from '../compose/services.ts';
-import { type ServiceKey, serviceContainers } from '../converge/target.ts';
+
 import type { Cluster } from '../../cluster/cluster.ts';
 import { parseComposeOrigin } from '../../model/compose-origin.ts';
+import type { EngineContainer } from '../../model/engine-container.ts';
 import { CliError } from '../../model/errors.ts';
 import { CLUSTER_LABEL } from '../../model/labels.ts';
 import { isReadOnlyVolume, volumeSource } from '../../model/mounts.ts';
+import { ONE_OFF_LABEL } from '../../model/one-off.ts';
+import { isRunning } from '../compose/services.ts';
+import { type ServiceKey, serviceContainers } from '../converge/target.ts';
 import type { App } from './file/app.ts';
 
 /** @throws CliError `VOLUME_ABSENT`, `VOLUME_IN_USE` */
-export async function requireUsableVolumes(
-  { volumes, services }: App,
-  cluster: Cluster,
-): Promise<void> {
+export async function requireUsableVolumes({ volumes, services }: App, cluster: Cluster): Promise<void> {
   const { name, engine, all } = cluster;
   for (const volume of volumes.filter(({ isExternal }) => isExternal)) {
     if (await engine.volumes.exists(volume.name)) continue;
@@ -26,12 +24,18 @@ export async function requireUsableVolumes(
       },
     );
   }
-  const own = serviceContainers(cluster).filter(({ spec, service }) => spec?.isFromFile || services.some((each) => each.service === service));
+  const own = serviceContainers(cluster).filter(
+    ({ spec, service }) => spec?.isFromFile || services.some((each) => each.service === service),
+  );
   const mounted = new Set(own.flatMap(({ mounts }) => mounts.map(({ source }) => source)));
-  const others = all.filter(({ id, labels }) => !own.some((each) => each.id === id) && labels[ONE_OFF_LABEL] === undefined);
+  const others = all.filter(
+    ({ id, labels }) => !own.some((each) => each.id === id) && labels[ONE_OFF_LABEL] === undefined,
+  );
   for (const { service, role, spec } of services) {
     const written = Object.values(spec.volumes ?? {}).filter((volume) => !isReadOnlyVolume(volume));
-    for (const source of written.flatMap((volume) => volumeSource(volume) ?? []).filter((each) => !mounted.has(each))) {
+    for (const source of written
+      .flatMap((volume) => volumeSource(volume) ?? [])
+      .filter((each) => !mounted.has(each))) {
       rejectOtherWriter({ service, role }, source, others, name);
     }
   }
@@ -41,16 +45,26 @@ export async function requireUsableVolumes(
  * Two databases on one volume corrupt it. Nodes and host directories are often shared on purpose, so for those only the
  * project's own predecessor counts. A stopped one counts too, because `restart: always` starts it at the next reboot.
  */
-function rejectOtherWriter({ service, role }: ServiceKey, source: string, others: readonly EngineContainer[], project: string): void {
+function rejectOtherWriter(
+  { service, role }: ServiceKey,
+  source: string,
+  others: readonly EngineContainer[],
+  project: string,
+): void {
   for (const { name, labels, state, mounts } of others) {
     const mount = mounts.find((each) => each.isWritable && each.source === source);
     const isComposed = labels[CLUSTER_LABEL] === undefined && parseComposeOrigin(labels)?.project === project;
-    if (!mount || !(isComposed || (role === 'plain' && mount.type === 'volume' && isRunning({ state })))) continue;
-    throw new CliError('VOLUME_IN_USE', `${service} cannot use ${source}, because the container ${name} writes to it`, {
-      advice: isComposed
-        ? `Run \`docker compose -p ${project} down\` on that engine, which keeps the volumes. Then deploy again.`
-        : 'Stop that container, mount the volume read-only in one of the two, or use another volume.',
-    });
+    if (!mount || !(isComposed || (role === 'plain' && mount.type === 'volume' && isRunning({ state }))))
+      continue;
+    throw new CliError(
+      'VOLUME_IN_USE',
+      `${service} cannot use ${source}, because the container ${name} writes to it`,
+      {
+        advice: isComposed
+          ? `Run \`docker compose -p ${project} down\` on that engine, which keeps the volumes. Then deploy again.`
+          : 'Stop that container, mount the volume read-only in one of the two, or use another volume.',
+      },
+    );
   }
 }
 

@@ -9,7 +9,7 @@ import { composedContainers, parseComposeOrigin } from '../../model/compose-orig
 import { type FoundContainer, isLive } from '../../model/container.ts';
 import { counted } from '../../model/counted.ts';
 import { CliError } from '../../model/errors.ts';
-import { type Order } from '../../model/order.ts';
+import type { Order } from '../../model/order.ts';
 import { safeOrder } from '../../model/safe-order.ts';
 import { createContext, type DeployContext, type RolloutOptions } from '../context.ts';
 import { replace } from '../reconcile/replace.ts';

@@ -24,6 +24,11 @@ export interface BuildTarget {
   readonly platform: string;
 }
 
+interface Config {
+  readonly yaml: string;
+  readonly warnings: string[];
+}
+
 /** The user's own `docker compose`. */
 export class Compose {
   readonly #program: readonly [string, ...string[]];
@@ -78,37 +83,18 @@ export class Compose {
    *
    * @throws CliError `COMPOSE_FAILED`
    */
-  async config(options: readonly string[], project?: string): Promise<{ yaml: string; warnings: string[] }> {
-    const { stdout, stderr } = await this.#execute(['config', ...options], project);
-    const warnings = [...stderr.matchAll(/level=warning msg="(.*)"/g)].map(([, message = '']) =>
-      message.replace(/\\(.)/g, '$1'),
-    );
-    return { yaml: stdout, warnings: [...new Set(warnings)] };
+  async config(options: readonly string[], project?: string): Promise<Config> {
+    return asConfig(await this.#execute(['config', ...options], project));
   }
 
-  /** Resolves a project that is given as text, with the variables of the project in a directory. @returns YAML */
-  async configOf(text: string, project: string, directory: string): Promise<string> {
-    const [file, ...plugin] = this.#program;
-    const words = [
-      ...plugin,
-      '--project-name',
-      project,
-      '--project-directory',
-      directory,
-      '--file',
-      '-',
-      'config',
-    ];
-    const running = promisify(execFile)(file, words, { signal: this.#signal });
-    running.child.stdin?.end(text);
-    const { stdout } = await running.catch((cause: unknown) => {
-      throw new CliError(
-        'COMPOSE_FAILED',
-        `\`docker compose config\` cannot read the variables in ${directory}`,
-        { cause },
-      );
-    });
-    return stdout;
+  /**
+   * Like `config`, for a project that is given as text, with the variables of the project in a directory.
+   *
+   * @throws CliError `COMPOSE_FAILED`
+   */
+  async configOf(text: string, project: string, directory: string): Promise<Config> {
+    const fromInput = new Compose(this.#program, ['-'], this.#signal, directory);
+    return asConfig(await fromInput.#execute(['config'], project, undefined, text));
   }
 
   /** Returns Compose's plan for the services. Versions differ in whether they print it to stdout or stderr. */
@@ -163,7 +149,7 @@ export class Compose {
     return [file, [...plugin, ...named, ...files, ...words]];
   }
 
-  async #execute(words: readonly string[], project?: string, engine?: DockerVariables) {
+  async #execute(words: readonly string[], project?: string, engine?: DockerVariables, input = '') {
     const [file, args] = this.#command(words, project);
     const options = {
       signal: this.#signal,
@@ -172,7 +158,10 @@ export class Compose {
       maxBuffer: MAX_OUTPUT,
     };
     try {
-      return await promisify(execFile)(file, args, options);
+      const running = promisify(execFile)(file, args, options);
+      // Compose may exit before it has read its input, and then reports why.
+      running.child.stdin?.on('error', () => undefined).end(input);
+      return await running;
     } catch (error) {
       this.#signal.throwIfAborted();
       const { stderr = '', message } = error as Error & { stderr?: string };
@@ -183,6 +172,13 @@ export class Compose {
       });
     }
   }
+}
+
+function asConfig({ stdout, stderr }: { stdout: string; stderr: string }): Config {
+  const warnings = [...stderr.matchAll(/level=warning msg="(.*)"/g)].map(([, message = '']) =>
+    message.replace(/\\(.)/g, '$1'),
+  );
+  return { yaml: stdout, warnings: [...new Set(warnings)] };
 }
 
 /** A build from source or by a distribution can report `dev` or a commit. Compose 1 always reports its number. */

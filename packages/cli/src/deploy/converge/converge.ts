@@ -1,23 +1,24 @@
 /** Brings all services of an app to their desired state. A deploy and a rollback both end here. */
-import type { Order } from '../../model/order.ts';
-import { blocks, routeHolders } from './succession.ts';
-import { keptVolumesText, unusedVolumes } from '../volumes/unused.ts';
+
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { SecretTexts } from '../../cluster/secrets.ts';
 import type { ImageHost } from '../../images/obtain.ts';
 import { requireImage } from '../../images/require-image.ts';
 import { nodeImage } from '../../images/wrap/node-image.ts';
-import { type DesiredContainer, type FoundContainer, isLive, liveBalancers } from '../../model/container.ts';
+import { type DesiredContainer, liveBalancers } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
-import { volumeSource } from '../../model/mounts.ts';
 import { currentPrefix, serviceNodes } from '../../model/nodes.ts';
+import type { Order } from '../../model/order.ts';
 import { safeOrder } from '../../model/safe-order.ts';
+import { servesNames } from '../../model/service-names.ts';
 import type { RolloutOptions } from '../context.ts';
 import type { Orchestrator } from '../orchestrator.ts';
 import type { DesiredPlain } from '../plain/reconcile.ts';
 import type { DesiredNodes } from '../reconcile/plan-nodes.ts';
+import { keptVolumesText, unusedVolumes } from '../volumes/unused.ts';
 import type { Change } from './changes.ts';
 import { planStages } from './stages.ts';
+import { blocks, routeHolders } from './succession.ts';
 import { containersOf, type ServiceTarget, serviceContainers } from './target.ts';
 
 export interface Convergence {
@@ -54,10 +55,12 @@ export async function converge(
   const options = { ...rollout, secrets };
   const before = serviceContainers(cluster);
   const removals = new Set(changes.filter(({ action }) => action === 'remove'));
-  const hasBalancer = liveBalancers(cluster.containers).length > 0;
+  // A balancer from `rollcall up` does not serve the names that hooks and dependencies use.
+  const hasBalancer = liveBalancers(cluster.containers).some(({ spec }) => spec && servesNames(spec.env));
   for (const stage of planStages(targets, changes, { hasBalancer, runsHooks })) {
     if (stage.do === 'balancers') {
-      if (balancers) await orchestrator.apply({ balancers, services: [] }, await orchestrator.read(), options);
+      if (balancers)
+        await orchestrator.apply({ balancers, services: [] }, await orchestrator.read(), options);
     } else if (stage.do === 'before-deploy') {
       await runHook(stage.target, secrets, orchestrator, await orchestrator.read(), host);
     } else {
@@ -79,8 +82,11 @@ export async function converge(
     }
   }
   for (const removal of removals) await orchestrator.removeService(removal, 'service removed');
-  const removed = changes.filter(({ action }) => action === 'remove').flatMap((each) => containersOf(each, before));
-  if (removed.length > 0) host.progress.print(keptVolumesText(unusedVolumes(removed, (await orchestrator.read()).all)));
+  const removed = changes
+    .filter(({ action }) => action === 'remove')
+    .flatMap((each) => containersOf(each, before));
+  if (removed.length > 0)
+    host.progress.print(keptVolumesText(unusedVolumes(removed, (await orchestrator.read()).all)));
 }
 
 /** Nodes that already exist may not be ready. */

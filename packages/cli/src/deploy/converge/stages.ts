@@ -12,7 +12,7 @@ export type Stage<Target> =
  * Hooks and jobs run as early as their dependencies allow, so that no node has been replaced if one fails. Everything
  * else follows in `depends_on` order.
  *
- * @param hasBalancer a balancer is running. Replacing it can wait, but the first one is needed at once.
+ * @param hasBalancer a suitable balancer is running. Replacing it can wait, but the first one is needed at once.
  * @param runsHooks false for a rollback
  */
 export function planStages<Target extends ServiceTarget>(

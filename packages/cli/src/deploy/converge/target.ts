@@ -1,7 +1,6 @@
 import type { Cluster } from '../../cluster/cluster.ts';
 import { type FoundContainer, isScalable, type Spec } from '../../model/container.ts';
 import { plainContainers } from '../../model/labels.ts';
-import type { Order } from '../../model/order.ts';
 
 export interface Dependency {
   readonly service: string;

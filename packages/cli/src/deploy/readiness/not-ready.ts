@@ -37,7 +37,9 @@ export function notReady(
   return nodes.flatMap(({ node, service }) => {
     const status = own.get(node);
     const reasons =
-      service === undefined ? whyBalancerNotReady(status) : whyNotServing(node, service, status, balancers, !awaitingRoutes.includes(service));
+      service === undefined
+        ? whyBalancerNotReady(status)
+        : whyNotServing(node, service, status, balancers, !awaitingRoutes.includes(service));
     if (reasons.length === 0) return [];
     return [
       {
@@ -82,7 +84,8 @@ function whyNotAt(
 ): Reason | undefined {
   const view = balancerView(balancer);
   if (!view) return because('that balancer is starting');
-  const lacksRoutes = needsRoute && view.services.find((each) => each.service === service)?.routes.length === 0;
+  const lacksRoutes =
+    needsRoute && view.services.find((each) => each.service === service)?.routes.length === 0;
   const refusals = refusedRoutes(service, view);
   if (lacksRoutes && refusals !== '') return { ...because(refusals), isRefused: true };
   // The server belongs to an earlier instance of the node.

@@ -8,7 +8,7 @@ import {
 import { isAnonymous } from '../../model/mounts.ts';
 import { byNumber, freeNames, isNumbered } from '../../model/names.ts';
 import { groupBySlot, type Slot } from '../../model/nodes.ts';
-import { type Order } from '../../model/order.ts';
+import type { Order } from '../../model/order.ts';
 import { safeOrder } from '../../model/safe-order.ts';
 import { type Batch, type Part, type Replacement, reason, remove, type Step } from './steps.ts';
 

@@ -1,7 +1,7 @@
-import type { Change } from '../converge/changes.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { ImageHost } from '../../images/obtain.ts';
 import { CliError, type CliErrorCode } from '../../model/errors.ts';
+import type { Change } from '../converge/changes.ts';
 import type { ConvergeOptions } from '../converge/converge.ts';
 import { type Convergence, converge } from '../converge/converge.ts';
 import { isSameService, serviceContainers, serviceKeys } from '../converge/target.ts';
@@ -30,12 +30,14 @@ export async function convergeOrRestore(
     await converge(convergence, orchestrator, rollout, host);
   } catch (error) {
     if (!(error instanceof CliError) || !fallback || FINAL.includes(error.code)) throw error;
-    const outcome = await restore(fallback, convergence.changes, before, orchestrator, rollout, host).catch((second: unknown) => {
-      if (!(second instanceof CliError)) throw second;
-      return [
-        `Returning to release ${fallback.number} failed: ${second.message}. Try \`rollcall rollback\`.`,
-      ];
-    });
+    const outcome = await restore(fallback, convergence.changes, before, orchestrator, rollout, host).catch(
+      (second: unknown) => {
+        if (!(second instanceof CliError)) throw second;
+        return [
+          `Returning to release ${fallback.number} failed: ${second.message}. Try \`rollcall rollback\`.`,
+        ];
+      },
+    );
     // A container that never became ready has been removed with the rest.
     const advice = error.advice.filter((line) => !line.startsWith('The container was kept'));
     throw new CliError(error.code, error.message, { advice: [...advice, ...outcome], cause: error });
@@ -55,7 +57,8 @@ async function restore(
   // An earlier, interrupted deploy may have changed more of the app. Services outside the app are left alone.
   const fromFile = serviceKeys(serviceContainers(before).filter(({ spec }) => spec?.isFromFile));
   const changes = restoration.changes.filter(
-    (change) => change.action !== 'start' && [...attempted, ...fromFile].some((each) => isSameService(each, change)),
+    (change) =>
+      change.action !== 'start' && [...attempted, ...fromFile].some((each) => isSameService(each, change)),
   );
   if (changes.length > 0) {
     host.progress.note(

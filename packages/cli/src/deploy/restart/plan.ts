@@ -7,7 +7,7 @@ import {
 import { CliError } from '../../model/errors.ts';
 import { freeNames, prefixOf } from '../../model/names.ts';
 import { groupBySlot, serviceNodes } from '../../model/nodes.ts';
-import { type Order } from '../../model/order.ts';
+import type { Order } from '../../model/order.ts';
 import { safeOrder } from '../../model/safe-order.ts';
 import type { Batch, Step } from '../reconcile/steps.ts';
 

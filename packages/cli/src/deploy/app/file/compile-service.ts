@@ -170,7 +170,11 @@ function nodeService(base: AppService, keys: NodeKeys, own: ServiceExtension, re
       ...base.spec,
       env,
       // In Compose, a parallelism of 0 means all at once, which is the default here.
-      extras: { ...base.spec.extras, ...(order && { updateOrder: order }), ...(parallelism && { updateParallelism: parallelism }) },
+      extras: {
+        ...base.spec.extras,
+        ...(order && { updateOrder: order }),
+        ...(parallelism && { updateParallelism: parallelism }),
+      },
       ...(routes.length > 0 && { routes }),
       ...(beforeDeploy.length > 0 && { beforeDeploy }),
     },

@@ -12,7 +12,7 @@ import {
 } from './extension.ts';
 import { type ProjectKeys, projectKeys } from './keys.ts';
 import { issueProblems, type Problem } from './problems.ts';
-import { isMapping, mappingAt } from './values.ts';
+import { mappingAt } from './values.ts';
 
 /** The app is undefined if there are problems. */
 export interface Compiled {
@@ -57,8 +57,7 @@ function servicesOf(document: unknown): Record<string, unknown> {
 }
 
 function awaitedJobs(definition: unknown): string[] {
-  const dependencies =
-    mappingAt(mappingAt(definition)['depends_on']);
+  const dependencies = mappingAt(mappingAt(definition)['depends_on']);
   return Object.entries(dependencies)
     .filter(([, each]) => mappingAt(each)['condition'] === 'service_completed_successfully')
     .map(([service]) => service);

@@ -4,7 +4,7 @@ import { closest } from '../../../model/closest.ts';
 import { parseAddress } from '../../../model/networks.ts';
 import { checkVariable, NO_PORT, routesVariable } from '../../../model/service-variables.ts';
 import type { Problem } from './problems.ts';
-import { boolean, integer, isMapping, mappingAt, mapping, port, scalar, text, texts } from './values.ts';
+import { boolean, integer, isMapping, mapping, mappingAt, port, scalar, text, texts } from './values.ts';
 
 export const EXTENSION = 'x-rollcall';
 

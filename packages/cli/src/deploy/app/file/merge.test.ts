@@ -3,7 +3,8 @@ import { expect, it } from 'vitest';
 import { mergedExtensions, withExtensions } from './merge.ts';
 import { parseResolved } from './yaml.ts';
 
-const merged = (...texts: string[]) => mergedExtensions(texts.map((text, index) => ({ path: `/app/${index}.yaml`, text })));
+const merged = (...texts: string[]) =>
+  mergedExtensions(texts.map((text, index) => ({ path: `/app/${index}.yaml`, text })));
 
 const BASE = `
 x-rollcall: { host: a, https: true }
@@ -16,16 +17,23 @@ it('leaves a single file to Compose', async () => {
 });
 
 it('an override merges mappings and replaces lists', async () => {
-  const override = 'x-rollcall: { host: b }\nservices: { web: { x-rollcall: { before-deploy: [c], set: { max-body: 2MB } } } }';
+  const override =
+    'x-rollcall: { host: b }\nservices: { web: { x-rollcall: { before-deploy: [c], set: { max-body: 2MB } } } }';
   expect(await merged(BASE, override)).toEqual({
     top: { host: 'b', https: true },
-    services: { web: { route: 'a.test', 'before-deploy': ['c'], set: { 'basic-auth': 'a:b', 'max-body': '2MB' } } },
+    services: {
+      web: { route: 'a.test', 'before-deploy': ['c'], set: { 'basic-auth': 'a:b', 'max-body': '2MB' } },
+    },
   });
 });
 
 it('follows !reset and !override', async () => {
-  const override = 'x-rollcall: !override { http: 81 }\nservices: { web: { x-rollcall: { set: !reset {}, route: !reset null } } }';
-  expect(await merged(BASE, override)).toEqual({ top: { http: 81 }, services: { web: { 'before-deploy': ['a', 'b'] } } });
+  const override =
+    'x-rollcall: !override { http: 81 }\nservices: { web: { x-rollcall: { set: !reset {}, route: !reset null } } }';
+  expect(await merged(BASE, override)).toEqual({
+    top: { http: 81 },
+    services: { web: { 'before-deploy': ['a', 'b'] } },
+  });
 });
 
 it('a service inherits the keys of the one that it extends', async () => {
@@ -36,7 +44,9 @@ it('a service inherits the keys of the one that it extends', async () => {
 it('does not bring back what Compose has dropped', () => {
   const document = { services: { web: { 'x-rollcall': {} }, db: {} } };
   const extensions = { services: { web: { route: '/' }, db: { route: '/db' }, inactive: { route: '/a' } } };
-  expect(withExtensions(document, extensions)).toEqual({ services: { web: { 'x-rollcall': { route: '/' } }, db: {} } });
+  expect(withExtensions(document, extensions)).toEqual({
+    services: { web: { 'x-rollcall': { route: '/' } }, db: {} },
+  });
 });
 
 it('a value that looks like a number keeps its text', () => {

@@ -23,7 +23,9 @@ export async function mergedExtensions(files: readonly ComposeFile[]): Promise<E
   const documents = files.map(({ path, text }) => ({ path, content: mappingAt(parseWritten(text)) }));
   const top = mergeLayers(documents.map(({ content }) => extensionOf(content)));
   const services: Record<string, Mapping> = {};
-  for (const name of new Set(documents.flatMap(({ content }) => Object.keys(mappingAt(content['services']))))) {
+  for (const name of new Set(
+    documents.flatMap(({ content }) => Object.keys(mappingAt(content['services']))),
+  )) {
     let layers: unknown[] = [];
     for (const { path, content } of documents) {
       const isOverride = OVERRIDE in mappingAt(mappingAt(content['services'])[name]);
@@ -50,13 +52,24 @@ export function withExtensions(document: unknown, { top, services }: Extensions)
 }
 
 /** The `x-rollcall` of the services that one extends, followed by its own. */
-async function serviceLayers(name: string, content: Mapping, path: string, depth: number): Promise<unknown[]> {
+async function serviceLayers(
+  name: string,
+  content: Mapping,
+  path: string,
+  depth: number,
+): Promise<unknown[]> {
   const service = mappingAt(mappingAt(content['services'])[name]);
   const { extends: base } = service;
-  const { service: parent, file } = typeof base === 'string' ? { service: base, file: undefined } : mappingAt(base);
+  const { service: parent, file } =
+    typeof base === 'string' ? { service: base, file: undefined } : mappingAt(base);
   if (typeof parent !== 'string' || depth === 0) return [extensionOf(service)];
   const other = typeof file === 'string' ? await readComposeFile(resolve(dirname(path), file)) : undefined;
-  const inherited = await serviceLayers(parent, other ? mappingAt(parseWritten(other.text)) : content, other?.path ?? path, depth - 1);
+  const inherited = await serviceLayers(
+    parent,
+    other ? mappingAt(parseWritten(other.text)) : content,
+    other?.path ?? path,
+    depth - 1,
+  );
   return [...inherited, extensionOf(service)];
 }
 

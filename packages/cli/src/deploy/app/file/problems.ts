@@ -1,10 +1,10 @@
 /** What is wrong in an app file, and where. */
 import { relative } from 'node:path';
 import type * as v from 'valibot';
-import { parseWritten } from './yaml.ts';
 import { counted } from '../../../model/counted.ts';
 import { CliError } from '../../../model/errors.ts';
 import type { ComposeFile } from '../find-files.ts';
+import { parseWritten } from './yaml.ts';
 
 export interface Problem {
   /** The keys from the top of the file, such as `['services', 'web', 'ports']`. */

@@ -1,13 +1,13 @@
 /** A Compose project on disk. Compose itself merges and interpolates its files. */
 import { dirname } from 'node:path';
-import { EXTENSION, extensionOf } from './extension.ts';
-import { type Extensions, mergedExtensions, withExtensions } from './merge.ts';
-import { type Mapping, mappingAt } from './values.ts';
-import { parseResolved, parseWritten } from './yaml.ts';
 import { CliError } from '../../../model/errors.ts';
 import { Compose } from '../../compose/program.ts';
 import { type ComposeFile, findComposeFiles, isAppFile } from '../find-files.ts';
+import { EXTENSION, extensionOf } from './extension.ts';
+import { mergedExtensions, withExtensions } from './merge.ts';
 import { invalidFile, type Problem, problemLines } from './problems.ts';
+import { type Mapping, mappingAt } from './values.ts';
+import { parseResolved, parseWritten } from './yaml.ts';
 
 export interface ProjectSession {
   readonly signal: AbortSignal;
@@ -51,27 +51,44 @@ export class Project {
     options: readonly string[] = [],
     name?: string,
   ): Promise<{ document: unknown; warnings: string[] }> {
-    const [{ yaml, warnings }, merged] = await Promise.all([this.compose.config(options, name), mergedExtensions(this.files)]);
+    const [{ yaml, warnings }, merged] = await Promise.all([
+      this.compose.config(options, name),
+      mergedExtensions(this.files),
+    ]);
     this.reject(this.#unsetVariables(warnings));
     const isInterpolated = !options.includes('--no-interpolate');
     const document = parseOutput(yaml, isInterpolated);
     if (!merged.top && Object.keys(merged.services).length === 0) return { document, warnings };
     const project = String(mappingAt(document)['name']);
-    const resolved = isInterpolated ? (await this.#resolve({ 'x-merged': merged }, project))['x-merged'] : merged;
-    return { document: withExtensions(document, resolved as Extensions), warnings };
+    const resolved = isInterpolated ? await this.interpolate(merged, project) : merged;
+    return { document: withExtensions(document, resolved), warnings };
+  }
+
+  /**
+   * Fills in the variables in all strings of a value.
+   *
+   * @param project the value of COMPOSE_PROJECT_NAME
+   * @throws CliError `APP_FILE_INVALID`, `COMPOSE_FAILED`
+   */
+  async interpolate<Value extends object>(value: Value, project?: string): Promise<Value> {
+    return (await this.#resolve({ 'x-value': value }, project))['x-value'] as Value;
   }
 
   /** Returns a variable as Compose sees it: from the shell, or else from the project's `.env`. */
   async variable(name: string): Promise<string | undefined> {
-    const { services } = await this.#resolve({ services: { probe: { image: 'probe', environment: [name] } } }, 'probe');
+    const { services } = await this.#resolve({
+      services: { probe: { image: 'probe', environment: [name] } },
+    });
     const value = mappingAt(mappingAt(mappingAt(services)['probe'])['environment'])[name];
     return value === undefined || value === null ? undefined : String(value);
   }
 
   /** Has Compose interpolate a document with this project's variables. */
-  async #resolve(document: object, project: string): Promise<Mapping> {
+  async #resolve(document: object, project = 'probe'): Promise<Mapping> {
     const text = JSON.stringify({ services: { probe: { image: 'probe' } }, ...document });
-    return mappingAt(parseOutput(await this.compose.configOf(text, project, this.directory), true));
+    const { yaml, warnings } = await this.compose.configOf(text, project, this.directory);
+    this.reject(this.#unsetVariables(warnings));
+    return mappingAt(parseOutput(yaml, true));
   }
 
   /** An empty name or host would silently select another cluster. */
@@ -86,7 +103,10 @@ export class Project {
       const words = String(values.findLast((value) => value !== undefined)).match(/(?<=\$\{?)\w+/g);
       return unset
         .filter((name) => words?.includes(name))
-        .map((name) => ({ path, reason: `needs the variable ${name}. Set it, or give it a default: \${${name}:-}` }));
+        .map((name) => ({
+          path,
+          reason: `needs the variable ${name}. Set it, or give it a default: \${${name}:-}`,
+        }));
     });
   }
 

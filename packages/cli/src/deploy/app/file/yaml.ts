@@ -38,7 +38,8 @@ function parseKeepingText(yaml: string): Document {
   const document = parseDocument(yaml, { merge: true, prettyErrors: false, logLevel: 'error' });
   visit(document, {
     Scalar(_, scalar) {
-      if (typeof scalar.value === 'number' && String(scalar.value) !== scalar.source) scalar.value = scalar.source;
+      if (typeof scalar.value === 'number' && String(scalar.value) !== scalar.source)
+        scalar.value = scalar.source;
     },
   });
   return document;
