@@ -85,6 +85,15 @@ describe('while two releases run', () => {
     expect(await timesRequested('/nowhere')).toBe(2);
   });
 
+  it('a 404 stays one if the other release fails', async () => {
+    const all = new Set<string>();
+    for (let sent = 0; sent < 12; sent += 1) {
+      const { status } = await send(ha, `x/failing-${sent}`, { headers: onlyIn('2', { status: 500 }) });
+      all.add(`${status} on attempt ${await timesRequested(`/failing-${sent}`)}`);
+    }
+    expect([...all].sort()).toEqual(['404 on attempt 3', '500 on attempt 1']);
+  });
+
   it.each([
     ['POST', 404],
     ['GET', 500],

@@ -1,3 +1,5 @@
+import { connect } from 'node:net';
+import { text } from 'node:stream/consumers';
 import { AMPLE_TIME, type Balancer, Cluster, type ClusterNode, request, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { balancerStatus } from './backend/balancing.ts';
@@ -114,7 +116,7 @@ describe('a call by name', () => {
   });
 });
 
-it.each(['api', 'api:3000', 'NAME:api:80', 'none.invalid'])(
+it.each(['api', 'api:3000', '[::1]:80', 'none.invalid'])(
   'sends a public request for the host %s to the catch-all route',
   async (host) => {
     const headers = { host, 'x-forwarded-for': nodes.web.container.address, 'x-forwarded-host': 'api' };
@@ -122,6 +124,18 @@ it.each(['api', 'api:3000', 'NAME:api:80', 'none.invalid'])(
     expect(response.json()).toMatchObject({ node: 'web' });
   },
 );
+
+it.each([
+  ...['admin:1:2', 'admin:1,x', 'x@admin', '%61dmin', 'admin x', 'NAME:api:80'].map(
+    (host) => [`GET / HTTP/1.0\r\nHost: ${host}`, 400] as const,
+  ),
+  ['GET http://admin/ HTTP/1.0', 400],
+  ['GET /?next=http://admin/ HTTP/1.0', 200],
+])('responds to the public request %j with %i', async (head, status) => {
+  const socket = connect(ha.container.port(PUBLIC_PORT), '127.0.0.1');
+  socket.write(`${head}\r\n\r\n`);
+  expect((await text(socket)).split(' ')[1]).toBe(String(status));
+});
 
 it("marks a service's name as chosen by the client, whatever a trusted proxy forwards", async () => {
   const headers = { host: 'api', 'x-forwarded-host': 'shop.example' };

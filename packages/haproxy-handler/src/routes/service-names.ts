@@ -37,7 +37,10 @@ export function internalPorts(
   return new Set([WEB_PORT, ...free].map(internalPortName));
 }
 
-/** Entries for the route map: `NAME:api:3000` for each name and port, and `NAME:*:3000` if one service has that port. */
+/**
+ * Entries for the route map: `NAME:api:3000` for each name and port, and `NAME:*:3000` if one service has that port. Port 80
+ * has no such entry: it serves every service, so a proxy that listens on it would receive its own calls.
+ */
 export function nameEntries(services: readonly Service[]): [key: string, backend: string][] {
   const entries = new Map<string, string>();
   const byPort = new Map<number, Set<string>>();
@@ -46,7 +49,7 @@ export function nameEntries(services: readonly Service[]): [key: string, backend
     byPort.set(port, (byPort.get(port) ?? new Set<string>()).add(backend));
   }
   for (const [port, [only, ...others]] of byPort) {
-    if (only !== undefined && others.length === 0) entries.set(`NAME:*:${port}`, only);
+    if (port !== WEB_PORT && only !== undefined && others.length === 0) entries.set(`NAME:*:${port}`, only);
   }
   return [...entries];
 }

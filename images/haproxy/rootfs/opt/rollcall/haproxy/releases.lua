@@ -14,14 +14,16 @@ function releases.prepare_retry(txn)
   txn:set_var('txn.retry', txn:get_var('txn.compress') and 'rollcall:retried-compressed' or 'rollcall:retried')
 end
 
--- Sets txn.other to a server whose release is not the one that responded with 404. A drained one is the last resort.
-function releases.choose_other(txn)
+-- Sets txn.other to a server of another release than the one that responded with 404, or of that one again for the third
+-- attempt. A drained server is the last resort.
+function releases.choose(txn)
   local backend, missed = txn:get_var('txn.backend'), txn.f:sc1_get_gpt0()
+  local is_third = txn.f:sc1_http_req_cnt() > 2
   local proxy = core.backends[backend]
   local up, drained = {}, {}
   for name, server in pairs(proxy and proxy.servers or {}) do
     local release, state = (routes.exact('RELEASE:' .. backend .. '/' .. name) or ''):match('^(%d+):(%a+)$')
-    if release and tonumber(release) ~= missed then
+    if release and (tonumber(release) == missed) == is_third then
       if state == 'drained' then table.insert(drained, name) elseif balance.is_up(server) then table.insert(up, name) end
     end
   end
