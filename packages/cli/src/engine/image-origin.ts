@@ -1,13 +1,13 @@
 /** Tells an image that was built or loaded on an engine from one that it pulled. */
 import { type Docker, inspectInRegistry } from '@rollcall/docker';
-import { namesRegistry } from '../model/image-name.ts';
+import { namesRegistry, repositoryName } from '../model/image-name.ts';
 import type { InspectedImage } from './image-content.ts';
 import type { ImageOrigin } from './image-store.ts';
 
 const REGISTRY_TIMEOUT_MS = 5000;
 const NOT_FOUND = /manifest unknown|name unknown|not found/i;
-/** Docker Hub responds like this for a repository that does not exist. */
-const DENIED = /denied|unauthorized/i;
+/** Docker Hub responds like this for a repository that does not exist. A rejected login is only `unauthorized`. */
+const DENIED = /access (?:to the resource is )?denied|insufficient_scope/i;
 
 /**
  * The classic image store records a digest only after a pull or a push. The containerd store reports one for every
@@ -18,8 +18,10 @@ export async function findOrigin(
   name: string,
   { RepoDigests, Descriptor }: InspectedImage,
 ): Promise<ImageOrigin> {
-  if (!Descriptor) return (RepoDigests ?? []).length === 0 ? 'local' : 'registry';
-  const reference = `${name.replace(/@.*$/, '').replace(/:[^/]+$/, '')}@${Descriptor.digest}`;
+  const repository = repositoryName(name);
+  // A digest in another repository does not show that this one has the image.
+  if (!Descriptor) return RepoDigests?.map(repositoryName).includes(repository) ? 'registry' : 'local';
+  const reference = `${repository}@${Descriptor.digest}`;
   try {
     await inspectInRegistry(docker, reference, AbortSignal.timeout(REGISTRY_TIMEOUT_MS));
     return 'registry';

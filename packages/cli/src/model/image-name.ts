@@ -7,3 +7,11 @@ export function namesRegistry(image: string): boolean {
 export function withTag(image: string): string {
   return /:[^/]+$/.test(image) ? image : `${image}:latest`;
 }
+
+/** The name without its tag and digest, and without the prefixes that Docker Hub's names may omit. */
+export function repositoryName(image: string): string {
+  return image
+    .replace(/@.*$/, '')
+    .replace(/:[^/]+$/, '')
+    .replace(/^(?:(?:index\.)?docker\.io\/)?(?:library\/)?/, '');
+}

@@ -2,11 +2,10 @@
 import type { Engine } from '../../engine/engine.ts';
 import type { ImageContent } from '../../engine/image-store.ts';
 import type { ImageHost } from '../../images/obtain.ts';
-import { requireImage } from '../../images/require-image.ts';
 import { CliError } from '../../model/errors.ts';
 import type { LocalImage } from '../../model/image-config.ts';
 import type { Compose } from '../compose/program.ts';
-import { ownBaseImages } from './base-images.ts';
+import { ownBaseImages, requireBaseImages } from './base-images.ts';
 import { BuildOutput } from './build-output.ts';
 
 /** A cached build is over before this. */
@@ -37,6 +36,8 @@ export interface BuiltImage extends LocalImage {
   readonly content: ImageContent;
   /** The engine that has the image. */
   readonly builder: Engine;
+  /** Removes the build that this one supersedes. */
+  cleanUp(): Promise<void>;
 }
 
 /** @throws CliError `BUILD_FAILED`, `IMAGE_ABSENT` */
@@ -44,7 +45,7 @@ export async function buildImage(build: Build, site: BuildSite, host: ImageHost)
   const { local, engine } = site;
   const bases = await ownBaseImages(build.section);
   const buildOn = async (builder: Engine) => {
-    for (const base of bases) await requireImage(builder, base, host);
+    await requireBaseImages(bases, build, builder, host);
     return await runBuild(builder, build, site, host);
   };
   if (!local) return await buildOn(engine);
@@ -99,13 +100,15 @@ async function runBuild(
       },
     );
   }
-  if (previous !== undefined && previous !== built.id) await removeIfDangling(builder, previous);
-  return { ...built, content, builder };
+  const cleanUp = async () => {
+    if (previous !== undefined && previous !== built.id) await removeIfDangling(builder, previous);
+  };
+  return { ...built, content, builder, cleanUp };
 }
 
-/** The classic image store keeps an image whose tag has moved to a new build. */
+/** The classic image store keeps an image whose tag has moved to a new build. One with a digest may have been pulled. */
 async function removeIfDangling(engine: Engine, id: string): Promise<void> {
   if ((await engine.imageId(id)) === undefined) return;
   const image = (await engine.images()).find((each) => each.id === id);
-  if (image?.names.length === 0) await engine.removeUnusedImage(id);
+  if (image?.names.length === 0 && !image.hasDigest) await engine.removeUnusedImage(id);
 }

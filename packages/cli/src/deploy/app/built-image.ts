@@ -19,27 +19,29 @@ export async function prepareBuiltImage(
 ): Promise<PendingImage> {
   const { engine } = site;
   const built = await buildImage(build, site, host);
-  const { builder, id, config } = built;
+  const { builder, id, config, cleanUp } = built;
   const { image } = build;
   const name = releaseName(site.name, built.content.digest);
   const pending = (summary: string | undefined, run: () => Promise<void>) => ({
     name,
     config,
+    cleanUp,
     transfer: { summary, run },
   });
-  if ((await engine.imageId(name)) !== undefined) return { name, config };
+  if ((await engine.imageId(name)) !== undefined) return { name, config, cleanUp };
   if (builder === engine) return pending(undefined, () => engine.tagImage(id, name));
   const ship = () => shipImage({ from: builder, to: engine, id, name, title: image }, host);
   if (!namesRegistry(image)) return pending(`send ${image}`, ship);
   return pending(`push and pull ${image}`, async () => {
     const reference = withTag(image);
+    const wasPresent = (await engine.imageId(reference)) !== undefined;
     await pushAndPull(built, reference, engine, host);
     // The pull is another image after a concurrent push, and may be incomplete as `Transfer.isPull` describes.
     if ((await engine.imageContent(reference))?.digest === built.content.digest)
       await engine.tagImage(reference, name);
     else await ship();
-    // The registry's name would keep the image on the engine after its release is removed.
-    await engine.removeUnusedImage(reference);
+    // The registry's name would keep the image on the engine after its release is removed. One that was there is the user's.
+    if (!wasPresent) await engine.removeUnusedImage(reference);
   });
 }
 

@@ -3,6 +3,7 @@ import type { Engine } from '../../engine/engine.ts';
 import { type ImageHost, otherEngine } from '../../images/obtain.ts';
 import { withTag } from '../../model/image-name.ts';
 import type { Compose } from '../compose/program.ts';
+import { parseArchitecture } from './architecture.ts';
 import { prepareBuiltImage } from './built-image.ts';
 import type { PullPolicy } from './image-route.ts';
 import { prepareNamedImage } from './named-image.ts';
@@ -24,7 +25,7 @@ export interface PreparedImages {
   readonly byService: ReadonlyMap<string, PreparedImage>;
   /** What `deliver` will do, as lines for the plan. Empty if the cluster's engine has all images. */
   readonly transfers: readonly string[];
-  /** Ships or pulls the images that the cluster's engine lacks. It is idempotent. */
+  /** Ships or pulls the images that the cluster's engine lacks, and removes superseded builds. It is idempotent. */
   deliver(): Promise<void>;
 }
 
@@ -57,7 +58,7 @@ export async function prepareImages(
   const builtByName = new Map<string, PendingImage>();
   const buildsFirst = sources.toSorted((a, b) => Number(!a.build) - Number(!b.build));
   for (const { service, image = `${cluster}-${service}`, build: section, platform, pull } of buildsFirst) {
-    const architecture = platform?.split('/')[1] ?? native;
+    const architecture = parseArchitecture(platform) ?? native;
     const inputs = JSON.stringify([section ?? [image, pull], architecture]);
     const prepare = async () =>
       section
@@ -79,6 +80,7 @@ export async function prepareImages(
       await transfer.run();
       pending.delete(name);
     }
+    for (const image of byInputs.values()) await image.cleanUp?.();
   };
   return { byService, transfers: [...pending.values()].flatMap(({ summary }) => summary ?? []), deliver };
 }

@@ -27,7 +27,9 @@ export async function prepareNamedImage(
   host: ImageHost,
 ): Promise<PendingImage> {
   const { image: name, architecture } = wanted;
-  const { engine, local: from = engine } = engines;
+  const { engine } = engines;
+  // Only a pull gives an image a name with a digest, so such an image is never shipped.
+  const from = name.includes('@') ? engine : (engines.local ?? engine);
   if (ownName(name) !== undefined) return await prepareOwnImage(name, engine, host);
   const [present, local, onServer, onLocal] = await Promise.all([
     engine.imageContent(name),

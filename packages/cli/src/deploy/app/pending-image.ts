@@ -10,6 +10,8 @@ export interface PreparedImage {
 export interface PendingImage extends PreparedImage {
   /** Absent if the cluster's engine has the image. */
   readonly transfer?: Transfer;
+  /** Removes the build that this one supersedes. */
+  cleanUp?(): Promise<void>;
 }
 
 export interface Transfer {

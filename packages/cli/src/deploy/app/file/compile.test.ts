@@ -19,6 +19,15 @@ const serviceOf = (services: object, name = 'web', top?: object) => {
   return app?.services.find(({ service }) => service === name);
 };
 
+it('rejects different builds of one image', () => {
+  const build = { context: '/shop' };
+  const withJobs = (keys: object) => problemsOf({ ...web({ build }), jobs: { image: 'shop:1', ...keys } });
+  expect([withJobs({}), withJobs({ build: { ...build } })]).toEqual([[], []]);
+  expect(withJobs({ build: { ...build, target: 'jobs' } })).toEqual([
+    expect.stringContaining('services.jobs.image is also the image of web'),
+  ]);
+});
+
 describe('a service with x-rollcall', () => {
   it('becomes nodes', () => {
     const keys = {

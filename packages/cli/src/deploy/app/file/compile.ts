@@ -1,6 +1,9 @@
 /** Compiles a Compose project into an app, and collects every problem in it. */
+import { isDeepStrictEqual } from 'node:util';
 import * as v from 'valibot';
+import { withTag } from '../../../model/image-name.ts';
 import { CLUSTER_NAME_SYNTAX, isClusterName } from '../../../model/names.ts';
+import type { ImageSource } from '../images.ts';
 import type { App, AppService } from './app.ts';
 import { compileService } from './compile-service.ts';
 import {
@@ -40,6 +43,7 @@ export function compileApp(document: unknown): Compiled {
     ...(own.success ? balancerProblems(own.output) : []),
     ...compiled.flatMap((each) => each.problems),
     ...routeConflicts(services),
+    ...buildConflicts(services),
   ];
   if (problems.length > 0 || !own.success) return { app: undefined, problems };
   const appVolumes = Object.entries(volumes).map(([key, volume]) => ({
@@ -109,4 +113,18 @@ function routeConflicts(services: readonly AppService[]): Problem[] {
       return holder === service ? [] : [{ path: ['services', service, EXTENSION, 'route'], reason }];
     }),
   );
+}
+
+/** The second build would take the name from the first. */
+function buildConflicts(services: readonly AppService[]): Problem[] {
+  const builders = new Map<string, ImageSource>();
+  return services.flatMap(({ source }) => {
+    const { service, image, build, platform } = source;
+    if (image === undefined || build === undefined) return [];
+    const first = builders.get(withTag(image)) ?? source;
+    builders.set(withTag(image), first);
+    if (isDeepStrictEqual([build, platform], [first.build, first.platform])) return [];
+    const reason = `is also the image of ${first.service}, whose build or platform differs: give each its own name`;
+    return [{ path: ['services', service, 'image'], reason }];
+  });
 }

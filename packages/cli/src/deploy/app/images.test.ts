@@ -1,0 +1,112 @@
+import { expect, it, vi } from 'vitest';
+import type { Engine } from '../../engine/engine.ts';
+import { recordedProgress } from '../../model/test-progress.ts';
+import type { Compose } from '../compose/program.ts';
+import { parseArchitecture } from './architecture.ts';
+import { type ImageSource, prepareImages } from './images.ts';
+
+const IMAGE = 'ghcr.io/acme/shop:1';
+const BUILT = { image: IMAGE, build: { dockerfile_inline: 'FROM scratch' } };
+
+/** @param images the ID of each name */
+function fakeEngine(host: string, images: Record<string, string>, hasDigest = false) {
+  return {
+    host,
+    architecture: async () => 'amd64',
+    imageId: async (name: string) => images[name],
+    finishedImage: async (name: string) => images[name] && { id: images[name], config: {} },
+    imageContent: async (name: string) => images[name] && { digest: 'a'.repeat(64), architecture: 'amd64' },
+    imageOrigin: async () => 'registry',
+    images: async () => [{ id: 'old', names: [], hasDigest }],
+    pushImage: vi.fn(async () => {}),
+    pullImage: vi.fn(async (name: string) => void Object.assign(images, { [name]: 'new' })),
+    tagImage: vi.fn(),
+    removeUnusedImage: vi.fn(),
+  };
+}
+
+/** This machine has an earlier image of that name. */
+async function prepare(given: Partial<ImageSource>, { onServer = {}, wasPulled = false } = {}) {
+  const onLocal = { [given.image ?? IMAGE]: 'old', old: 'old', 'rollcall/debian:trixie': 'debian' };
+  const [local, server] = [fakeEngine('local', onLocal, wasPulled), fakeEngine('server', onServer)];
+  const compose = {
+    build: async () => void Object.assign(onLocal, { [IMAGE]: 'new' }),
+  } as unknown as Compose;
+  const source = {
+    service: 'web',
+    image: IMAGE,
+    build: undefined,
+    platform: undefined,
+    pull: 'missing',
+  } as const;
+  const images = await prepareImages(
+    [{ ...source, ...given }],
+    { name: 'shop', compose, engine: server as unknown as Engine },
+    {
+      progress: recordedProgress(),
+      signal: new AbortController().signal,
+      connect: async () => local as unknown as Engine,
+    },
+  );
+  return { ...images, local, server };
+}
+
+it.each([
+  ['linux/x86_64', 'amd64'],
+  ['Linux/AARCH64/v8', 'arm64'],
+  ['arm64', 'arm64'],
+  ['linux', undefined],
+  [undefined, undefined],
+])('the platform %s has the architecture %s', (platform, architecture) => {
+  expect(parseArchitecture(platform)).toBe(architecture);
+});
+
+it('builds for an alias of an architecture', async () => {
+  expect((await prepare({ ...BUILT, platform: 'linux/x86_64' })).transfers).toEqual([
+    `push and pull ${IMAGE}`,
+  ]);
+});
+
+it.each([
+  [false, [['old']]],
+  [true, []],
+])(
+  'removes the previous image only on delivery, and unless it was pulled (%s)',
+  async (wasPulled, removals) => {
+    const { local, deliver } = await prepare(BUILT, { wasPulled });
+    expect(local.removeUnusedImage).not.toHaveBeenCalled();
+    await deliver();
+    expect(local.removeUnusedImage.mock.calls).toEqual(removals);
+  },
+);
+
+it.each([
+  [{}, [[IMAGE]]],
+  [{ [IMAGE]: 'old' }, []],
+])("removes the registry's name from the server unless it was there (%j)", async (onServer, removals) => {
+  const { server, deliver } = await prepare(BUILT, { onServer });
+  await deliver();
+  expect(server.removeUnusedImage.mock.calls).toEqual(removals);
+});
+
+it.each([
+  { dockerfile_inline: 'FROM rollcall/webapp', pull: true },
+  { dockerfile_inline: 'FROM rollcall/webapp:1.0' },
+  { dockerfile_inline: 'FROM docker.io/rollcall/webapp@sha256:1' },
+  { dockerfile_inline: 'FROM rollcall/$NAME' },
+])("rejects a build that would pull one of Rollcall's images: %j", async (build) => {
+  await expect(prepare({ build })).rejects.toThrow('from Docker Hub');
+});
+
+it.each([
+  { dockerfile_inline: 'FROM rollcall/debian:trixie' },
+  { dockerfile_inline: 'FROM alpine', pull: true },
+])('accepts the build %j', async (build) => {
+  expect((await prepare({ build })).transfers).toHaveLength(1);
+});
+
+it('never ships an image that is named by its digest', async () => {
+  await expect(prepare({ image: 'postgres:16@sha256:1', pull: 'never' })).rejects.toMatchObject({
+    code: 'IMAGE_ABSENT',
+  });
+});
