@@ -125,7 +125,7 @@ it.each(['api', 'api:3000', '[::1]:80', 'none.invalid'])(
   },
 );
 
-it.each([
+it.each<readonly [string, number]>([
   ...['admin:1:2', 'admin:1,x', 'x@admin', '%61dmin', 'admin x', 'NAME:api:80'].map(
     (host) => [`GET / HTTP/1.0\r\nHost: ${host}`, 400] as const,
   ),

@@ -19,6 +19,8 @@ export interface Build {
   /** The name that Compose gives to the image. */
   readonly image: string;
   readonly section: Readonly<Record<string, unknown>>;
+  /** As the file spells it. Compose rejects a default platform that is spelled differently. */
+  readonly platform: string | undefined;
   /** The architecture that the image must have. */
   readonly architecture: string;
 }
@@ -66,7 +68,7 @@ function ignoreWrongArchitecture(error: unknown): undefined {
 
 async function runBuild(
   builder: Engine,
-  { service, image, architecture }: Build,
+  { service, image, architecture, platform = `linux/${architecture}` }: Build,
   { name, compose }: BuildSite,
   { progress }: ImageHost,
 ): Promise<BuiltImage> {
@@ -74,7 +76,7 @@ async function runBuild(
   const output = new BuildOutput(progress);
   const timer = setInterval(() => progress.waiting(`the build of ${service}`), QUIET_MS);
   try {
-    const target = { project: name, engine: builder.variables, platform: `linux/${architecture}` };
+    const target = { project: name, engine: builder.variables, platform };
     await compose.build(service, target, (line) => output.add(line));
   } finally {
     clearInterval(timer);

@@ -29,9 +29,8 @@ function fakeEngine(host: string, images: Record<string, string>, hasDigest = fa
 async function prepare(given: Partial<ImageSource>, { onServer = {}, wasPulled = false } = {}) {
   const onLocal = { [given.image ?? IMAGE]: 'old', old: 'old', 'rollcall/debian:trixie': 'debian' };
   const [local, server] = [fakeEngine('local', onLocal, wasPulled), fakeEngine('server', onServer)];
-  const compose = {
-    build: async () => void Object.assign(onLocal, { [IMAGE]: 'new' }),
-  } as unknown as Compose;
+  const build = vi.fn(async () => void Object.assign(onLocal, { [IMAGE]: 'new' }));
+  const compose = { build } as unknown as Compose;
   const source = {
     service: 'web',
     image: IMAGE,
@@ -48,7 +47,7 @@ async function prepare(given: Partial<ImageSource>, { onServer = {}, wasPulled =
       connect: async () => local as unknown as Engine,
     },
   );
-  return { ...images, local, server };
+  return { ...images, local, server, build };
 }
 
 it.each([
@@ -62,9 +61,9 @@ it.each([
 });
 
 it('builds for an alias of an architecture', async () => {
-  expect((await prepare({ ...BUILT, platform: 'linux/x86_64' })).transfers).toEqual([
-    `push and pull ${IMAGE}`,
-  ]);
+  const platform = 'linux/x86_64';
+  const { build } = await prepare({ ...BUILT, platform });
+  expect(build.mock.calls).toMatchObject([['web', { platform }, expect.anything()]]);
 });
 
 it.each([

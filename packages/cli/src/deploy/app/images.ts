@@ -62,7 +62,7 @@ export async function prepareImages(
     const inputs = JSON.stringify([section ?? [image, pull], architecture]);
     const prepare = async () =>
       section
-        ? await prepareBuiltImage({ service, image, section, architecture }, site, session)
+        ? await prepareBuiltImage({ service, image, section, platform, architecture }, site, session)
         : (builtByName.get(withTag(image)) ??
           (await prepareNamedImage({ image, pull, platform, architecture }, site, session)));
     const prepared = byInputs.get(inputs) ?? (await prepare());
