@@ -22,8 +22,8 @@ export async function rollcall(words: readonly string[], host: Host): Promise<nu
   }
 }
 
-/** @returns the exit code */
-function report(error: unknown, [first]: readonly string[], { stderr }: Host): number {
+/** Writes an error to stderr. @returns the exit code */
+export function report(error: unknown, [first]: readonly string[], { stderr }: Pick<Host, 'stderr'>): number {
   const paint = createPaint(stderr);
   clearLine(stderr);
   if (!(error instanceof CliError)) {

@@ -12,7 +12,7 @@ export interface Host {
   readonly stderr: Output;
   /** Aborted by Ctrl-C. */
   readonly signal: AbortSignal;
-  /** From now on, passes SIGINT, SIGTERM, SIGHUP and SIGPIPE to a handler instead of aborting `signal` or exiting. */
+  /** From now on, passes SIGINT, SIGTERM and SIGHUP to a handler, and leaves write errors to the caller. */
   trapSignals?(handler: (signal: NodeJS.Signals) => void): void;
   /** The directory with the sources of Rollcall's images, if the package includes them. */
   readonly imageSources?: string;

@@ -1,8 +1,10 @@
 /** Connects `rollcall` to the process's signals, streams and exit code. */
+import { setImmediate } from 'node:timers/promises';
 import { isatty } from 'node:tty';
 import { fileURLToPath } from 'node:url';
-import { rollcall } from './cli.ts';
+import { report, rollcall } from './cli.ts';
 import { EXIT } from './model/errors.ts';
+import { outputError } from './output/stream.ts';
 
 const interrupt = new AbortController();
 let trap: ((signal: NodeJS.Signals) => void) | undefined;
@@ -12,14 +14,19 @@ process.on('SIGINT', (signal) => {
   else interrupt.abort();
 });
 process.on('SIGTERM', (signal) => (trap ? trap(signal) : interrupt.abort()));
-// `rollcall logs | head`: the reader has closed the pipe. Node ignores SIGPIPE, and reports an error instead.
+const words = process.argv.slice(2);
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-  if (trap && (error.code === 'EPIPE' || process.stdout.isTTY)) trap('SIGPIPE');
-  else if (error.code === 'EPIPE') process.exit(EXIT.done);
-  else throw error;
+  if (trap) return;
+  // `rollcall logs | head`: the reader has closed the pipe. Node ignores SIGPIPE, and reports an error instead.
+  process.exit(error.code === 'EPIPE' ? EXIT.done : report(outputError('stdout', error), words, process));
+});
+// A deploy finishes without its progress lines, and only the exit code can report their loss.
+let hasLostStderr = false;
+process.stderr.on('error', () => {
+  hasLostStderr ||= !trap;
 });
 
-const code = await rollcall(process.argv.slice(2), {
+const code = await rollcall(words, {
   stdin: process.stdin,
   stdout: process.stdout,
   stderr: process.stderr,
@@ -33,7 +40,9 @@ const code = await rollcall(process.argv.slice(2), {
   // The Docker client is slow to load, so it is imported on demand.
   connect: async () => await (await import('./engine/connect.ts')).connect(),
 });
+// The error of a last write is emitted after the command has returned.
+await setImmediate();
 // Node crashes at exit when it cannot restore a terminal that has hung up.
 if (process.stdin.isTTY && !isatty(0)) process.removeAllListeners('SIGHUP').kill(process.pid, 'SIGHUP');
 // Pending calls of an interrupted command would otherwise keep the process alive.
-process.exit(code);
+process.exit(code === EXIT.done && hasLostStderr ? EXIT.failed : code);

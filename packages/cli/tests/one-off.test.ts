@@ -53,9 +53,12 @@ describe('a job', () => {
     const progress = new TerminalProgress({ write: (text) => (output += text) });
     const session = { progress, signal: interrupt.signal };
     const orchestrator = new SingleHostOrchestrator(await connect(), cluster.name, session);
-    const current = await orchestrator.read();
-    const { spec, imageId } = findTemplate(current, 'web');
-    const exitCode = orchestrator.runJob({ name: 'web-before-deploy', spec, imageId, command }, current);
+    const exitCode = orchestrator.read().then(async (found) => {
+      await orchestrator.finishJobs(found);
+      const current = await orchestrator.read();
+      const { spec, imageId } = findTemplate(current, 'web');
+      return await orchestrator.runJob({ name: 'web-before-deploy', spec, imageId, command }, current, {});
+    });
     const printed = (text: string) => until(`the job to print ${text}`, () => output.includes(text));
     return { exitCode, interrupt, printed, output: () => output };
   }
@@ -69,7 +72,7 @@ describe('a job', () => {
     expect(await oneOffs()).toEqual([]);
   });
 
-  it('survives an interruption unseen by the cluster, and the next one waits for it', async () => {
+  it('survives an interruption unseen by the cluster, and the next command waits for it', async () => {
     const nodes = await cluster.containers();
     const first = await startJob(
       'sh',
@@ -83,13 +86,25 @@ describe('a job', () => {
     expect(leftover?.State).toBe('running');
     expect((await cluster.ps()).nodes.map(({ node }) => node)).toEqual(Object.keys(nodes));
 
+    const restart = shell('rollcall restart 2>&1');
+    await restart.printed('begun');
+    restart.kill('SIGINT');
+    expect(await restart.exitCode).toBe(130);
+    expect(await cluster.containers()).toEqual(nodes);
+
     const second = await startJob('echo', 'second');
     await second.printed('begun');
     await (await connect()).exec(nodes['s1'] ?? '', ['touch', '/data/go']);
     expect(await second.exitCode).toBe(0);
     expect(second.output()).toMatch(/begun\nfirst\n.*exited with code 0.*\nsecond\n$/);
-    const scratch = leftover?.Mounts.find(({ Destination }) => Destination === '/scratch')?.Name ?? '';
-    await expect(stage.docker.getVolume(scratch).inspect()).rejects.toThrow('no such volume');
+  });
+
+  it("writes to the anonymous volume of the service's only node, and leaves it in place", async () => {
+    const job = await startJob('sh', '-c', 'echo migrated > /scratch/db');
+    expect(await job.exitCode).toBe(0);
+    const session = shell('rollcall exec web -- cat /scratch/db');
+    await session.exitCode;
+    expect(String(session.stdout)).toBe('migrated\n');
   });
 });
 
@@ -137,6 +152,24 @@ it('`run` stops the command when the reader of its output exits', async () => {
   const session = shell('rollcall run web -- yes | head -n 1');
   await session.exitCode;
   expect([String(session.stdout), session.stderr]).toEqual(['y\n', '']);
+  expect(await oneOffs()).toEqual([]);
+});
+
+it.each(['exec web -- yes', 'ps'])('`%s` fails when its output does not fit on the disk', async (command) => {
+  const session = shell(`rollcall ${command} > /dev/full`);
+  expect(await session.exitCode).toBe(1);
+  expect(session.stderr).toMatch(/^rollcall: the output is incomplete.*ENOSPC.*\[OUTPUT_FAILED]/);
+});
+
+it('`run` removes its container unstarted after an interruption', async () => {
+  const session = { progress: new TerminalProgress(process.stderr), signal: new AbortController().signal };
+  const orchestrator = new SingleHostOrchestrator(await connect(), cluster.name, session);
+  const current = await orchestrator.read();
+  const signal = AbortSignal.abort(new Error('interrupted'));
+  const options = { command: ['sleep', '600'], env: {}, user: undefined, hasTerminal: false, signal };
+  await expect(orchestrator.run(findTemplate(current, 'web'), options, current)).rejects.toThrow(
+    'interrupted',
+  );
   expect(await oneOffs()).toEqual([]);
 });
 

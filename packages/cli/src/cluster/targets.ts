@@ -1,8 +1,9 @@
 /** Finds the containers that a service or node name on the command line refers to, including plain containers. */
 import { didYouMean } from '../model/closest.ts';
-import { displayName, type FoundContainer } from '../model/container.ts';
+import { displayName, type FoundContainer, isLive } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
-import { newest, type TemplateContainer } from '../model/nodes.ts';
+import { isAnonymous, type Mount } from '../model/mounts.ts';
+import type { TemplateContainer } from '../model/nodes.ts';
 import { allContainers, type Cluster } from './cluster.ts';
 import { nodeNamed } from './lookup.ts';
 
@@ -45,15 +46,31 @@ export function findRunningTarget(cluster: Cluster, name: string): FoundContaine
 }
 
 /**
- * Returns the newest container of a service, whose image and spec a one-off container gets.
+ * Returns the container whose image and spec a one-off container gets. It is the service's oldest, and preferably a
+ * running one, because a deploy may have added newer ones that never became ready.
  *
- * @throws CliError `SERVICE_UNKNOWN`, `USAGE`
+ * @throws CliError `SERVICE_UNKNOWN`, `USAGE`, `VOLUME_IN_USE`
  */
 export function findRunTemplate(cluster: Cluster, name: string): TemplateContainer {
-  const targets = findTargets(cluster, name);
-  const template = newest(targets.filter(({ service, spec }) => service === name && !spec?.app));
+  const containers = findTargets(cluster, name).filter(({ service, spec }) => service === name && !spec?.app);
+  const execAdvice = `To use its running container, run \`rollcall exec ${name} -- COMMAND\`.`;
+  const [data] = containers.flatMap(mountsInExclusiveUse);
+  if (data) {
+    const problem = `${name} is running and writes to ${data.path}, where a second container could corrupt its data`;
+    throw new CliError('VOLUME_IN_USE', problem, { advice: execAdvice });
+  }
+  const [template] = containers
+    .flatMap((each) => (each.spec ? [{ ...each, spec: each.spec }] : []))
+    .sort((a, b) => Number(isLive(b)) - Number(isLive(a)) || a.createdAt.getTime() - b.createdAt.getTime());
   if (template) return template;
   throw new CliError('USAGE', `${name} is not a service whose containers Rollcall starts`, {
-    advice: `To use its running container, run \`rollcall exec ${name} -- COMMAND\`.`,
+    advice: execAdvice,
   });
+}
+
+/** A plain container, such as a database, may rely on being the only writer. A one-off gets its own anonymous volumes. */
+function mountsInExclusiveUse(container: FoundContainer): Mount[] {
+  const { role, state, mounts } = container;
+  if (role !== 'plain' || !(isLive(container) || state === 'restarting')) return [];
+  return mounts.filter((mount) => mount.isWritable && !isAnonymous(mount));
 }

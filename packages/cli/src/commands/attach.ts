@@ -5,12 +5,15 @@ import { ReadStream, WriteStream } from 'node:tty';
 import type { AttachedProcess, ExecOptions } from '../engine/processes.ts';
 import type { Host } from '../host.ts';
 import { CliError, CommandExit } from '../model/errors.ts';
-import type { Output } from '../output/stream.ts';
+import { type Output, outputError } from '../output/stream.ts';
 import { containerOptions } from './options/container-options.ts';
 import { flag, type Option, pairs, type ValuesOf } from './options/options.ts';
 
 /** The third signal kills the command. The second does not, because npx repeats a Ctrl-C. */
 const SIGNALS_UNTIL_KILL = 3;
+
+/** Ends `rollcall` without waiting for the command. */
+type Fail = (error: unknown) => void;
 
 const command: Option<readonly string[]> = {
   description: 'Command and its arguments',
@@ -42,55 +45,87 @@ export async function runAttached(
   const terminal = !noTty &&
     stdin instanceof ReadStream &&
     stdout instanceof WriteStream && { stdin, stdout };
-  const starting = start({ command, env, user, hasTerminal: terminal !== false });
-  const undeliverable = new Promise<never>((_, reject) => forwardSignals(starting, host, reject));
-  const running = starting.then(async (process) => {
-    const restoreTerminal = terminal ? shareTerminal(process, terminal) : undefined;
-    await copyStreams(process, host).finally(restoreTerminal);
-    return await process.exitCode();
+  const cancel = new AbortController();
+  const starting = start({ command, env, user, hasTerminal: terminal !== false, signal: cancel.signal });
+  const exitCode = await new Promise<number>((resolve, fail) => {
+    forwardSignals(starting, cancel, host, fail);
+    starting
+      .then(async (process) => {
+        const restoreTerminal = terminal ? shareTerminal(process, terminal) : undefined;
+        await copyStreams(process, host, fail).finally(restoreTerminal);
+        return await process.exitCode();
+      })
+      .then(resolve, fail);
   });
-  const exitCode = await Promise.race([running, undeliverable]);
   if (exitCode !== 0) throw new CommandExit(exitCode);
 }
 
+/** @param cancel keeps the command from starting, unless it already has */
 function forwardSignals(
   starting: Promise<AttachedProcess>,
+  cancel: AbortController,
   host: Host,
-  fail: (error: unknown) => void,
+  fail: Fail,
 ): void {
   let count = 0;
-  const forward = async (signal: NodeJS.Signals) => {
-    if (await (await starting).kill(signal)) return;
-    throw new CliError(
-      'INTERRUPTED',
-      `${signal} could not be forwarded, so the command may still be running`,
-      {
-        advice: 'Forwarding a signal requires a shell and its standard tools in the container.',
-      },
-    );
-  };
   host.trapSignals?.((signal) => {
+    const interruption = new CliError('INTERRUPTED', '');
+    cancel.abort(interruption);
     count += 1;
-    if (count <= SIGNALS_UNTIL_KILL) forward(count < SIGNALS_UNTIL_KILL ? signal : 'SIGKILL').catch(fail);
-    // A closed pipe reports every write. Further signals mean that the engine is not responding.
-    else if (signal !== 'SIGPIPE') fail(new CliError('INTERRUPTED', ''));
+    const forwarded = count < SIGNALS_UNTIL_KILL ? signal : 'SIGKILL';
+    // Further signals mean that the engine is not responding.
+    if (count > SIGNALS_UNTIL_KILL) fail(interruption);
+    else starting.then((process) => forward(process, forwarded)).catch(fail);
   });
 }
 
-async function copyStreams(process: AttachedProcess, host: Host): Promise<void> {
+async function forward(process: AttachedProcess, signal: NodeJS.Signals): Promise<void> {
+  if (await process.kill(signal)) return;
+  throw new CliError('INTERRUPTED', `${signal} could not be forwarded, so the command may still be running`, {
+    advice: 'Forwarding a signal requires a shell and its standard tools in the container.',
+  });
+}
+
+async function copyStreams(process: AttachedProcess, host: Host, fail: Fail): Promise<void> {
   if (host.stdin) host.stdin.pipe(process.stdin);
   else process.stdin.end();
   try {
-    for await (const { stream, bytes } of process.output) await write(host[stream], bytes);
+    await copyOutput(process, host, fail);
   } finally {
     host.stdin?.unpipe(process.stdin);
   }
 }
 
+/**
+ * When a write fails, the command gets one SIGPIPE, and the rest of that stream is discarded. Reading goes on, because
+ * the engine may not respond while a command's output is blocked.
+ *
+ * @throws CliError `OUTPUT_FAILED`, unless the reader has only exited, as in `| head`
+ */
+async function copyOutput(process: AttachedProcess, host: Host, fail: Fail): Promise<void> {
+  const closed = new Set<string>();
+  let failure: CliError | undefined;
+  for await (const { stream, bytes } of process.output) {
+    const error = closed.has(stream) ? undefined : await write(host[stream], bytes);
+    if (!error) continue;
+    // A terminal that has hung up reports EIO.
+    if (error.code !== 'EPIPE' && !host[stream].isTTY) failure ??= outputError(stream, error);
+    if (closed.size === 0) {
+      forward(process, 'SIGPIPE').then(
+        () => failure && fail(failure),
+        (undeliverable) => fail(failure ?? undeliverable),
+      );
+    }
+    closed.add(stream);
+  }
+  if (failure) throw failure;
+}
+
 /** Waits for a slow reader, so that a large output is neither buffered nor cut off at the exit. */
-async function write(output: Output, bytes: Buffer): Promise<void> {
-  if (output instanceof Writable) await new Promise((resolve) => output.write(bytes, resolve));
-  else output.write(bytes);
+async function write(output: Output, bytes: Buffer): Promise<NodeJS.ErrnoException | null | undefined> {
+  if (output instanceof Writable) return await new Promise((resolve) => output.write(bytes, resolve));
+  output.write(bytes);
+  return undefined;
 }
 
 /** Passes keys and size changes on to the command's terminal. @returns a function that restores the local terminal */

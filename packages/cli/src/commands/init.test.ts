@@ -144,7 +144,41 @@ it('does not let a worker inherit the route of the service that it is merged wit
   expect(services['jobs']?.['x-rollcall']).toEqual({ port: 'none' });
 });
 
+it('keeps the name by which others call a plain container, and warns about what it cannot keep', async () => {
+  await write(
+    'compose.yaml',
+    `services:
+  web:
+    build: .
+    container_name: shop_web
+    ports: ['127.0.0.1:8000:8000']
+  db:
+    image: postgres
+    container_name: shop_db
+`,
+  );
+  const { text } = await init('--host', 'deploy@example.com');
+  expect(text).toContain('The host name shop_web will no longer resolve.');
+  expect(text).toContain('web was published only on 127.0.0.1. On a server, its route / is public.');
+  expect(readData(await read())).toHaveProperty('services.db', {
+    image: 'postgres',
+    networks: { default: { aliases: ['shop_db'] } },
+  });
+});
+
+const WEB = 'services:\n  web:\n    build: .\n';
+const ROUTE = ['--service', 'web', '--route', 'a.test'];
+const BY_HAND = 'services.web.x-rollcall.route: a.test';
+
 it.each([
+  [`x-base: &base { x-rollcall: { nodes: 3 } }\n${WEB}    <<: *base`, ROUTE, BY_HAND],
+  ['x-all: &all { web: { build: . } }\nservices: { <<: *all }', ROUTE, BY_HAND],
+  [`${WEB}    x-rollcall: &a { port: 80 }\n  api: { build: ., x-rollcall: *a }`, ROUTE, BY_HAND],
+  ['services:\n  web: &web { build: . }\n  tool: { <<: *web, profiles: [dev] }', ROUTE, BY_HAND],
+  [`${WEB}    x-rollcall:\n      route:\n      - b.test\n      port: 80`, ROUTE, BY_HAND],
+  [`x-rollcall: &a\n${WEB}`, ['--host', 'a@b'], 'x-rollcall.host: ssh://a@b'],
+  [`${WEB}  jobs: { extends: web }`, ROUTE, 'jobs would inherit x-rollcall'],
+  [`${WEB}  jobs: { extends: { service: web } }`, ROUTE, 'jobs would inherit x-rollcall'],
   ['services:\n  web: [', [], 'is not valid YAML'],
   ['include: [other.yaml]', [], 'does not define services'],
   ['services: { db: { image: mysql, ports: [3306] } }', [], 'Choose one with --service: db.'],

@@ -38,12 +38,14 @@ export interface Orchestrator {
    */
   apply(desired: DesiredCluster, current: Cluster, options: ApplyOptions): Promise<boolean>;
   /**
-   * Runs a command in a one-off container and prints its output. An interruption leaves the job running, and the next
-   * job with its name waits for it. The cluster's network must exist.
+   * Runs a command in a one-off container and prints its output. An interruption leaves the job running, for
+   * `finishJobs`. The cluster's network must exist.
    *
    * @returns the command's exit code
    */
-  runJob(job: Job, current: Cluster): Promise<number>;
+  runJob(job: Job, current: Cluster, options: RolloutOptions): Promise<number>;
+  /** Waits for the jobs of interrupted commands, so that no change stops a database in the middle of a migration. */
+  finishJobs(current: Cluster): Promise<void>;
   /** Starts a command in a one-off container with the image and spec of `template`, which is removed afterwards. */
   run(template: TemplateContainer, options: ExecOptions, current: Cluster): Promise<AttachedProcess>;
   /** Starts a command in a running container. */

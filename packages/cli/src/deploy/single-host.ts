@@ -10,7 +10,7 @@ import { createContext, type DeployContext, type RolloutOptions } from './contex
 import type { ServiceKey } from './converge/target.ts';
 import { type DrainResult, untilDrained } from './drain.ts';
 import { startExec, startOneOff } from './one-off/attached.ts';
-import { type Job, runJob } from './one-off/job.ts';
+import { finishJobs, type Job, runJob } from './one-off/job.ts';
 import type { ApplyOptions, Orchestrator, RestartOptions } from './orchestrator.ts';
 import { reconcilePlain } from './plain/reconcile.ts';
 import { untilAllReady, untilReady } from './readiness/wait.ts';
@@ -49,8 +49,12 @@ export class SingleHostOrchestrator implements Orchestrator {
     return steps.length > 0;
   }
 
-  async runJob(job: Job, current: Cluster): Promise<number> {
-    return await runJob(job, await createContext(current, this.#session, {}, job.secrets));
+  async runJob(job: Job, current: Cluster, options: RolloutOptions): Promise<number> {
+    return await runJob(job, await createContext(current, this.#session, options, job.secrets));
+  }
+
+  async finishJobs(current: Cluster): Promise<void> {
+    await finishJobs({ ...current, ...this.#session });
   }
 
   async run(template: TemplateContainer, options: ExecOptions, current: Cluster): Promise<AttachedProcess> {

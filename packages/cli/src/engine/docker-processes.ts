@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto';
 import type { Duplex, Readable } from 'node:stream';
 import { json } from 'node:stream/consumers';
-import { type Docker, execIn, exitCodeOf, type Frame } from '@rollcall/docker';
+import { type Docker, execIn, exitCodeOf, type Frame, statusOf } from '@rollcall/docker';
 import { callApi } from './call-api.ts';
 import { engineError } from './engine-error.ts';
-import { attachTo, inputOf, outputFrames } from './hijack.ts';
+import { attachTo, type Streams, streamsOf } from './hijack.ts';
 import type { AttachedProcess, ExecOptions, Processes } from './processes.ts';
 
 /** The Engine API cannot signal an exec, so a second one finds its processes by this variable. */
@@ -29,13 +29,22 @@ export class DockerProcesses implements Processes {
     this.#host = host;
   }
 
-  async start(id: string, hasTerminal: boolean): Promise<AttachedProcess> {
+  async start(
+    id: string,
+    { hasTerminal, signal }: Pick<ExecOptions, 'hasTerminal' | 'signal'>,
+  ): Promise<AttachedProcess> {
     const container = this.#docker.getContainer(id);
     const socket = await this.#ask('attach to a container', attachTo(this.#docker, id));
-    const streams = this.#streams(socket, hasTerminal);
+    const isRunning = () =>
+      container.inspect().then(
+        ({ State }) => State.Running,
+        (error: unknown) => (statusOf(error) === 404 ? false : Promise.reject(error)),
+      );
+    const streams = this.#streams(socket, hasTerminal, isRunning);
     const removal = json(await this.#ask('wait for a container', this.#watchRemoval(id)));
     // Nothing awaits it if the start fails.
     removal.catch(ignore);
+    signal.throwIfAborted();
     await this.#ask('start a container', container.start());
     return {
       ...streams,
@@ -48,7 +57,7 @@ export class DockerProcesses implements Processes {
     };
   }
 
-  async exec(id: string, { command, env, user, hasTerminal }: ExecOptions): Promise<AttachedProcess> {
+  async exec(id: string, { command, env, user, hasTerminal, signal }: ExecOptions): Promise<AttachedProcess> {
     const container = this.#docker.getContainer(id);
     const marker = `${EXEC_ID}=${randomUUID()}`;
     const what = `run ${command[0]} in a container`;
@@ -62,9 +71,11 @@ export class DockerProcesses implements Processes {
       AttachStderr: true,
     });
     const exec = await this.#ask(what, creating);
+    const isRunning = async () => (await exec.inspect()).Running;
+    signal.throwIfAborted();
     const socket = await this.#ask(what, exec.start({ hijack: true, Tty: hasTerminal }));
     return {
-      ...this.#streams(socket, hasTerminal),
+      ...this.#streams(socket, hasTerminal, isRunning),
       exitCode: () => this.#ask(what, exitCodeOf(exec)),
       resize: ({ rows, columns }) => exec.resize({ h: rows, w: columns }).then(ignore, ignore),
       kill: async (signal) => {
@@ -82,18 +93,19 @@ export class DockerProcesses implements Processes {
           const result = await execIn(container, script, user === undefined ? {} : { user }).catch(ignore);
           if (result?.exitCode === 0) return true;
         }
-        return !(await this.#ask(what, exec.inspect())).Running;
+        return !(await this.#ask(what, isRunning()));
       },
     };
   }
 
-  #streams(socket: Duplex, hasTerminal: boolean): Pick<AttachedProcess, 'stdin' | 'output'> {
-    return { stdin: inputOf(socket), output: this.#output(socket, hasTerminal) };
+  #streams(socket: Duplex, hasTerminal: boolean, isRunning: () => Promise<boolean>): Streams {
+    const { stdin, output } = streamsOf(socket, hasTerminal, isRunning);
+    return { stdin, output: this.#withEngineErrors(output) };
   }
 
-  async *#output(socket: Duplex, hasTerminal: boolean): AsyncGenerator<Frame> {
+  async *#withEngineErrors(output: AsyncIterable<Frame>): AsyncGenerator<Frame> {
     try {
-      yield* outputFrames(socket, hasTerminal);
+      yield* output;
     } catch (error) {
       throw engineError(this.#host, "read a command's output", error);
     }

@@ -27,12 +27,14 @@ export interface ExecOptions {
   /** The default is the container's user. */
   readonly user: string | undefined;
   readonly hasTerminal: boolean;
+  /** If it is aborted before the command starts, the start fails with its reason. Later, it has no effect. */
+  readonly signal: AbortSignal;
 }
 
 /** Starts commands with attached streams. The methods throw as those of `Engine` do. */
 export interface Processes {
   /** Starts a one-off container that was created with an attachment. */
-  start(id: string, hasTerminal: boolean): Promise<AttachedProcess>;
+  start(id: string, options: Pick<ExecOptions, 'hasTerminal' | 'signal'>): Promise<AttachedProcess>;
   /** Starts a command in a running container, without a shell. */
   exec(id: string, options: ExecOptions): Promise<AttachedProcess>;
 }

@@ -37,6 +37,7 @@ const EXIT_CODES = {
   NETWORK_IN_USE: EXIT.failed,
   CLUSTER_TAKEN_OVER: EXIT.failed,
   TEMPLATE_REFUSED: EXIT.failed,
+  OUTPUT_FAILED: EXIT.failed,
   INTERRUPTED: EXIT.interrupted,
 } as const;
 

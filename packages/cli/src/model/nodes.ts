@@ -17,7 +17,7 @@ export function newestNode(
   return newest(serviceNodes(containers, service));
 }
 
-export function newest(containers: readonly FoundContainer[]): TemplateContainer | undefined {
+function newest(containers: readonly FoundContainer[]): TemplateContainer | undefined {
   return containers
     .flatMap((each) => (each.spec ? [{ ...each, spec: each.spec }] : []))
     .sort((a, b) => b.createdAt.getTime() - a.createdAt.getTime())[0];

@@ -1,6 +1,7 @@
 /** Containers for unit tests. */
-import type { FoundContainer, Published } from './container.ts';
+import type { FoundContainer, Published, Spec } from './container.ts';
 import type { EngineContainer } from './engine-container.ts';
+import { containerLabels } from './labels.ts';
 
 /** A node of the service web that runs. */
 export function foundContainer(node: string, more: Partial<FoundContainer> = {}): FoundContainer {
@@ -40,4 +41,15 @@ export function engineContainer(name: string, more: Partial<EngineContainer> = {
     mounts: [],
     ...more,
   };
+}
+
+/** A plain container of the service db in the cluster rollcall, as the engine lists it. */
+export function plainContainer(
+  node: string,
+  more: Partial<EngineContainer> = {},
+  settings: Partial<Spec> = {},
+): EngineContainer {
+  const spec = { image: 'postgres:17', env: {}, service: 'db', ...settings };
+  const labels = containerLabels('rollcall', { node, role: 'plain', spec, imageId: 'sha256:1' });
+  return engineContainer(`rollcall-${node}`, { labels, ...more });
 }

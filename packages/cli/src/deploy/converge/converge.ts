@@ -51,6 +51,7 @@ export async function converge(
   host: ImageHost,
 ): Promise<void> {
   const cluster = await orchestrator.read();
+  await orchestrator.finishJobs(cluster);
   const targets = await withImageIds(given, cluster, host);
   const options = { ...rollout, secrets };
   const before = serviceContainers(cluster);
@@ -62,7 +63,7 @@ export async function converge(
       if (balancers)
         await orchestrator.apply({ balancers, services: [] }, await orchestrator.read(), options);
     } else if (stage.do === 'before-deploy') {
-      await runHook(stage.target, secrets, orchestrator, await orchestrator.read(), host);
+      await runHook(stage.target, options, orchestrator, await orchestrator.read(), host);
     } else {
       for (const removal of removals) {
         if (!stage.targets.some((target) => blocks(containersOf(removal, before), target))) continue;
@@ -115,14 +116,14 @@ async function withImageIds(
 
 async function runHook(
   { service, spec, imageId }: Resolved,
-  secrets: SecretTexts,
+  { secrets, ...rollout }: RolloutOptions & { readonly secrets: SecretTexts },
   orchestrator: Orchestrator,
   current: Cluster,
   { progress }: ImageHost,
 ): Promise<void> {
   progress.done(service, 'running before-deploy');
   const job = { name: `${service}-before-deploy`, spec, imageId, command: spec.beforeDeploy ?? [], secrets };
-  const exitCode = await orchestrator.runJob(job, current);
+  const exitCode = await orchestrator.runJob(job, current, rollout);
   if (exitCode !== 0) {
     throw new CliError('JOB_FAILED', `before-deploy of ${service} exited with code ${exitCode}`, {
       advice: 'Its output is above. No node was replaced.',

@@ -128,7 +128,13 @@ function isSingleTcpPort({ target, protocol = 'tcp' }: PortMapping): boolean {
 
 /** Keeps a service reachable at its port on the host. A port on one address, such as the loopback, must not become public. */
 function tcpRoute(service: Service): string | undefined {
-  const { published = '', host_ip: address = '' } = mainMapping(service) ?? {};
-  const isPublic = /^(\d+|\$.+)$/.test(published) && ['', '0.0.0.0', '::', '[::]'].includes(address);
+  const { published = '' } = mainMapping(service) ?? {};
+  const isPublic = /^(\d+|\$.+)$/.test(published) && restrictedAddress(service) === undefined;
   return isPublic && !WEB_PORTS.includes(published) ? `tcp:${published}` : undefined;
+}
+
+/** The one address, such as the loopback, on which a service's main port is published. */
+export function restrictedAddress(service: ComposeService): string | undefined {
+  const address = mainMapping(service)?.host_ip ?? '';
+  return ['', '0.0.0.0', '::', '[::]'].includes(address) ? undefined : address;
 }

@@ -1,8 +1,9 @@
 /** Adds Rollcall's keys to the text of a Compose file. */
-import { isDeepStrictEqual } from 'node:util';
+import { CliError } from '../../model/errors.ts';
 import { EXTENSION } from '../app/file/extension.ts';
 import type { NodeChoice } from './choose-nodes.ts';
-import { commentOut, type Path, prependValue, readData, scalarText, setValue } from './yaml-text.ts';
+import { Draft } from './draft.ts';
+import { scalarText } from './yaml-text.ts';
 
 export interface Additions {
   /** The project name, for a file that has none. */
@@ -22,83 +23,64 @@ export interface Completion {
   readonly warnings: readonly string[];
 }
 
-/** Returns the completed text. It is idempotent. */
+/**
+ * Returns the completed text. It is idempotent.
+ *
+ * @throws CliError `FILE_UNFIT` if the edits would change more than the intended keys
+ */
 export function complete(text: string, { name, host, https, nodes, services }: Additions): Completion {
   const draft = new Draft(text);
-  const isNode = (service: string) => valueAt(draft.text, ['services', service, EXTENSION]) !== undefined;
-  const existing = services.filter(isNode);
   if (name !== undefined) draft.prepend('name', scalarText(name));
   if (host !== undefined) draft.set([EXTENSION, 'host'], scalarText(host));
   if (https !== undefined) draft.set([EXTENSION, 'https'], String(https));
-  for (const node of nodes) addNode(draft, node, existing.includes(node.name));
+  const changed: string[] = [];
+  for (const node of nodes) if (addNode(draft, node)) changed.push(node.name);
   for (const service of services) {
-    const isIntended = existing.includes(service) || nodes.some((node) => node.name === service);
+    const isNode = draft.get(['services', service, EXTENSION]) !== undefined;
+    keepContainerName(draft, service, isNode);
     // Nodes are numbered, and several run during a deploy.
-    const keys = isIntended ? ['ports', 'hostname', 'container_name'] : ['container_name'];
+    const keys = isNode ? ['ports', 'hostname', 'container_name'] : ['container_name'];
     for (const key of keys) draft.disable(['services', service, key]);
-    if (isNode(service) && !isIntended) {
-      draft.warnings.push(
-        `${service} inherits ${EXTENSION} through an anchor. Anchor only the keys that it shares.`,
-      );
-    }
   }
+  const heir = services.find((service) => changed.some((node) => node === extendedService(draft, service)));
+  if (heir !== undefined) throw refusal(`${heir} would inherit ${EXTENSION} through \`extends\``, draft);
+  if (!draft.isAsIntended())
+    throw refusal('its anchors or its layout would make other keys change too', draft);
   return draft;
 }
 
-function addNode(draft: Draft, { name, route, port }: NodeChoice, exists: boolean): void {
+/** @returns whether the service has changed */
+function addNode(draft: Draft, { name, route, port }: NodeChoice): boolean {
   const path = ['services', name, EXTENSION];
-  if (route !== undefined) draft.set([...path, 'route'], scalarText(route), !exists);
-  if (port !== undefined) draft.set([...path, 'port'], /^\d+$/.test(port) ? port : scalarText(port), !exists);
-  if (route === undefined && port === undefined && !exists) draft.set(path, '{}');
+  const before = draft.changes.length;
+  if (route !== undefined) draft.set([...path, 'route'], scalarText(route));
+  if (port !== undefined) draft.set([...path, 'port'], /^\d+$/.test(port) ? port : scalarText(port));
+  if (draft.get(path) === undefined) draft.set(path, '{}');
+  return draft.changes.length > before;
 }
 
-class Draft implements Completion {
-  text: string;
-  readonly changes: string[] = [];
-  readonly warnings: string[] = [];
-
-  constructor(text: string) {
-    this.text = text;
-  }
-
-  prepend(key: string, value: string): void {
-    this.text = prependValue(this.text, key, value);
-    this.changes.push(`${key}: ${value}`);
-  }
-
-  /** @param isForced writes the key even if an equal value is inherited through an anchor */
-  set(path: Path, value: string, isForced = false): void {
-    if (!isForced && isDeepStrictEqual(valueAt(this.text, path), readData(value))) return;
-    this.text = setValue(this.text, path, value);
-    this.changes.push(`${path.join('.')}: ${value}`);
-  }
-
-  /** Comments a key out, if it has an effect. */
-  disable(path: Path): void {
-    const effective = (text: string) => [valueAt(text, path) ?? []].flat();
-    if (effective(this.text).length === 0) return;
-    const commented = commentOut(this.text, path);
-    if (commented !== this.text && isValid(commented)) {
-      this.text = commented;
-      this.changes.push(`${path.join('.')} is commented out`);
-    }
-    const remaining = valueAt(this.text, path);
-    if (effective(this.text).length === 0) return;
-    if (Array.isArray(remaining) && isValid(setValue(this.text, path, '[]'))) this.set(path, '[]');
-    else this.warnings.push(`Remove ${path.join('.')}, which Rollcall does not support.`);
-  }
+/** Other services may call a container by its `container_name`, also in code or in an `env_file`. */
+function keepContainerName(draft: Draft, service: string, isNode: boolean): void {
+  const path = ['services', service];
+  const name = draft.get([...path, 'container_name']);
+  if (typeof name !== 'string' || name === service) return;
+  const hasOwnNetworks = ['networks', 'network_mode', 'extends'].some((key) => draft.get([...path, key]));
+  if (isNode || hasOwnNetworks) {
+    draft.warnings.push(`The host name ${name} will no longer resolve. Other services must use ${service}.`);
+  } else draft.set([...path, 'networks', 'default', 'aliases'], `[${scalarText(name)}]`);
 }
 
-function valueAt(text: string, path: Path): unknown {
-  return path.reduce((data, key) => (data as Record<string, unknown> | undefined)?.[key], readData(text));
+/** The service of the same file that a service extends. */
+function extendedService(draft: Draft, service: string): unknown {
+  const path = ['services', service, 'extends'];
+  return draft.get([...path, 'file']) ? undefined : (draft.get([...path, 'service']) ?? draft.get(path));
 }
 
-/** An edit breaks the file if it removes an anchor that is still in use. */
-function isValid(text: string): boolean {
-  try {
-    readData(text);
-    return true;
-  } catch {
-    return false;
-  }
+function refusal(reason: string, { changes }: Draft): CliError {
+  return new CliError('FILE_UNFIT', `the Compose file was not changed, because ${reason}`, {
+    advice: [
+      'Make these changes by hand. Keep them out of what other services inherit:',
+      ...changes.map((change) => `  ${change}`),
+    ],
+  });
 }

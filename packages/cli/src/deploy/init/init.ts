@@ -6,7 +6,14 @@ import { isClusterName } from '../../model/names.ts';
 import { DEFAULT_SERVICE } from '../../model/service-variables.ts';
 import { findComposeFiles, isAppFile } from '../app/find-files.ts';
 import { type BuildFacts, readBuild } from './build-context.ts';
-import { chooseNodes, type MainService, mayBeNode, type NodeChoice, type Service } from './choose-nodes.ts';
+import {
+  chooseNodes,
+  type MainService,
+  mayBeNode,
+  type NodeChoice,
+  restrictedAddress,
+  type Service,
+} from './choose-nodes.ts';
 import { type Completion, complete } from './complete.ts';
 import { type ComposeContent, parseComposeContent } from './compose-services.ts';
 import { readData } from './yaml-text.ts';
@@ -65,6 +72,7 @@ export async function initAppFile(directory: string, options: InitOptions): Prom
   const warnings = [
     ...completion.warnings,
     ...portWarnings(nodes, services),
+    ...exposureWarnings(nodes, services),
     ...leakWarnings(services, directory),
   ];
   return { path, isNew, changes: completion.changes, warnings };
@@ -159,6 +167,17 @@ function portWarnings(nodes: readonly NodeChoice[], services: readonly Service[]
     const lost = new Set(ports.map(({ target }) => target).filter((target) => target !== node.port));
     return lost.size > 0
       ? [`${name} no longer publishes ${[...lost].join(', ')}: a service has one port.`]
+      : [];
+  });
+}
+
+/** It also applies without --host, because a later run that adds one no longer sees the `ports`. */
+function exposureWarnings(nodes: readonly NodeChoice[], services: readonly Service[]): string[] {
+  return services.flatMap((service) => {
+    const address = restrictedAddress(service);
+    const route = nodes.find(({ name }) => name === service.name)?.route;
+    return address && route
+      ? [`${service.name} was published only on ${address}. On a server, its route ${route} is public.`]
       : [];
   });
 }

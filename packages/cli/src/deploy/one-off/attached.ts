@@ -20,7 +20,7 @@ const IN_CONTAINER = ['/opt/rollcall/bin/in-container', '-d', '.', '-p', 'ROLLCA
 /** Starts a command in a one-off copy of a container. The engine removes the copy when the command exits. */
 export async function startOneOff(
   { service, role, spec, imageId }: TemplateContainer,
-  { command, env, user, hasTerminal }: ExecOptions,
+  { command, env, user, hasTerminal, signal }: ExecOptions,
   context: DeployContext,
 ): Promise<AttachedProcess> {
   const { engine } = context;
@@ -34,7 +34,7 @@ export async function startOneOff(
   };
   const id = await createOneOff(container, context);
   try {
-    return await engine.processes.start(id, hasTerminal);
+    return await engine.processes.start(id, { hasTerminal, signal });
   } catch (error) {
     await engine.remove(id);
     throw error;

@@ -6,7 +6,8 @@ import { create } from '../reconcile/lifecycle.ts';
 import { requireRunnable } from '../reconcile/require-runnable.ts';
 
 /**
- * Creates a one-off container, and does not start it. It gets neither the gossip key nor a node's anonymous volumes.
+ * Creates a one-off container, and does not start it. It gets no gossip key. With a slot, it shares the anonymous
+ * volumes of that slot's node, which are not removed with it.
  *
  * @returns its ID
  * @throws CliError also `NETWORK_ABSENT`, `SECRET_ABSENT`
@@ -18,5 +19,5 @@ export async function createOneOff(
   const { engine } = context;
   await requireRunnable([container.spec], engine);
   const secrets = await collectSecrets([container.spec], context.secrets, allContainers(context), engine);
-  return await create(container, { ...context, secrets, keyFile: undefined, renewsVolumes: true });
+  return await create(container, { ...context, secrets, keyFile: undefined });
 }

@@ -1,13 +1,16 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Cluster } from '../../cluster/cluster.ts';
 import type { SecretTexts } from '../../cluster/secrets.ts';
 import { containerName, type Spec } from '../../model/container.ts';
-import type { EngineContainer } from '../../model/engine-container.ts';
 import { CliError } from '../../model/errors.ts';
-import { oneOffContainers } from '../../model/one-off.ts';
+import { HOLDER_LABEL, oneOffContainers } from '../../model/one-off.ts';
 import type { DeployContext } from '../context.ts';
 import { createOneOff } from './create.ts';
+import { planJobVolumes } from './job-volumes.ts';
 
 const POLL_MS = 100;
+
+type JobContext = Cluster & Pick<DeployContext, 'progress' | 'signal'>;
 
 /** A command that runs unattended in a one-off container, such as a database migration. */
 export interface Job {
@@ -28,14 +31,17 @@ export interface Job {
  */
 export async function runJob({ name, spec, imageId, command }: Job, context: DeployContext): Promise<number> {
   const { engine, progress, signal } = context;
-  const leftover = await findLeftover(name, context);
-  if (leftover?.state === 'created') await engine.remove(leftover.id);
-  else if (leftover) {
-    progress.done(name, 'was started by an interrupted command; waiting for that run first');
-    progress.done(name, `the earlier run exited with code ${await finish(leftover.id, context)}`);
+  requireFreeName(name, context);
+  const container = { node: name, role: 'backend', spec, imageId, oneOff: { command } } as const;
+  const { slot, emptyPaths } = planJobVolumes(container, await engine.imageVolumes(imageId), context);
+  if (emptyPaths.length > 0) {
+    progress.warn(
+      `${name} gets an empty anonymous volume at ${emptyPaths.join(', ')}, which no node will see. ` +
+        'To keep what it writes there, name the volume under `volumes`.',
+    );
   }
   signal.throwIfAborted();
-  const id = await createOneOff({ node: name, role: 'backend', spec, imageId, oneOff: { command } }, context);
+  const id = await createOneOff({ ...container, ...(slot !== undefined && { slot }) }, context);
   try {
     await engine.start(id);
   } catch (error) {
@@ -46,19 +52,32 @@ export async function runJob({ name, spec, imageId, command }: Job, context: Dep
   return await finish(id, context);
 }
 
+/** Waits for the jobs that interrupted commands have left, prints their output, and removes them. */
+export async function finishJobs(context: JobContext): Promise<void> {
+  const { engine, progress } = context;
+  const jobs = oneOffContainers(context.name, context.all).filter(({ labels }) => !(HOLDER_LABEL in labels));
+  for (const { id, name, state } of jobs) {
+    if (state === 'created') {
+      await engine.remove(id);
+      continue;
+    }
+    progress.done(name, 'was started by an interrupted command; waiting for that run first');
+    progress.done(name, `the earlier run exited with code ${await finish(id, context)}`);
+  }
+}
+
 /** @throws CliError `NAME_TAKEN` */
-async function findLeftover(job: string, context: DeployContext): Promise<EngineContainer | undefined> {
-  const name = containerName(context.name, job);
-  const { all } = await context.read();
-  const holder = all.find((each) => each.name === name);
-  if (!holder || oneOffContainers(context.name, all).includes(holder)) return holder;
+function requireFreeName(job: string, cluster: Cluster): void {
+  const name = containerName(cluster.name, job);
+  const holder = cluster.all.find((each) => each.name === name);
+  if (!holder) return;
   throw new CliError('NAME_TAKEN', `the name "${name}" is taken by another container (${holder.state})`, {
     advice: 'Remove or rename it.',
   });
 }
 
 /** Prints a container's output until it exits, and removes it. @returns its exit code */
-async function finish(id: string, { engine, progress, signal }: DeployContext): Promise<number> {
+async function finish(id: string, { engine, progress, signal }: JobContext): Promise<number> {
   for await (const line of engine.logs(id, { follow: true, tail: 'all', signal }))
     progress.print(`${line}\n`);
   // The log also ends on an interruption, and a moment before the engine records the exit.

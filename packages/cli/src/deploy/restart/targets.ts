@@ -1,0 +1,45 @@
+import { allContainers, type Cluster } from '../../cluster/cluster.ts';
+import { findTargets } from '../../cluster/targets.ts';
+import { type FoundContainer, isLive, isPlaceholder, isScalable } from '../../model/container.ts';
+import { CliError } from '../../model/errors.ts';
+
+/**
+ * A node that the user has stopped is only selected by its own name.
+ *
+ * @throws CliError `NODE_DOWN`, `NOT_READY`, `SERVICE_UNKNOWN`, `USAGE`
+ */
+export function selectTargets(cluster: Cluster, name: string | undefined): FoundContainer[] {
+  const candidates = name === undefined ? cluster.containers.filter(isScalable) : findTargets(cluster, name);
+  const app = candidates.find(({ spec }) => spec?.app)?.spec?.app;
+  if (app) {
+    throw new CliError('USAGE', `${name} includes the container ${app.name}, which Rollcall did not start`, {
+      advice: `Restart it with \`docker restart ${app.name}\`, then run \`rollcall add ${app.name}\`.`,
+    });
+  }
+  if (candidates.some(({ spec }) => spec?.isJob)) {
+    throw new CliError('USAGE', `${name} is a job, which runs to completion during a deploy`, {
+      advice: `To run it now, use \`rollcall run ${name} -- COMMAND\`.`,
+    });
+  }
+  const plain = allContainers(cluster).filter(({ role }) => role === 'plain');
+  // Starting a container beside its successor would run two databases on one volume.
+  if (
+    candidates.some(({ id, service }) => plain.some((each) => each.service === service && each.id !== id))
+  ) {
+    throw new CliError('NOT_READY', `${name} cannot be restarted, because its deploy was interrupted`, {
+      advice: 'Run `rollcall deploy` first.',
+    });
+  }
+  const isNamed = (each: FoundContainer) => each.node === name || each.role === 'plain';
+  const targets = candidates.filter(
+    (each) => isLive(each) || each.state === 'restarting' || (isNamed(each) && !isPlaceholder(each)),
+  );
+  if (targets.length > 0) return targets;
+  throw new CliError(
+    'NODE_DOWN',
+    `${name ?? `the cluster "${cluster.name}"`} has no running node to restart`,
+    {
+      advice: 'See `rollcall ps`.',
+    },
+  );
+}
