@@ -109,6 +109,6 @@ it('follows a replaced balancer, from nodes and from one-off containers', async 
     '-e',
     "fetch('http://api:3000').then((r) => r.json()).then((r) => console.log('from', r.host))",
   ];
-  expect(await orchestrator.runJob({ name: 'job', spec, imageId, command }, current)).toBe(0);
+  expect(await orchestrator.runJob({ name: 'job', spec, imageId, command }, current, {})).toBe(0);
   expect(progress.lines.join('')).toContain('from api2');
 });

@@ -52,7 +52,8 @@ export function streamsOf(socket: Duplex, hasTerminal: boolean, isRunning: () =>
 }
 
 function isReset(error: unknown): boolean {
-  if (error instanceof SshError) return DIAL_STDIO_RESET.test(error.message);
+  // The advice has the other lines of stderr, whose order varies.
+  if (error instanceof SshError) return DIAL_STDIO_RESET.test([error.message, ...error.advice].join('\n'));
   return (error as NodeJS.ErrnoException).code === 'ECONNRESET';
 }
 

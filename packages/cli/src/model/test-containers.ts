@@ -50,6 +50,6 @@ export function plainContainer(
   settings: Partial<Spec> = {},
 ): EngineContainer {
   const spec = { image: 'postgres:17', env: {}, service: 'db', ...settings };
-  const labels = containerLabels('rollcall', { node, role: 'plain', spec, imageId: 'sha256:1' });
+  const labels = containerLabels('rollcall', { node, role: 'plain', spec });
   return engineContainer(`rollcall-${node}`, { labels, ...more });
 }
