@@ -82,11 +82,11 @@ describe('ps', () => {
     ]);
     expect({ refused, problems }).toEqual({ refused: [], problems: [] });
     // The status is up to 2 s old, and may show an earlier request at first.
-    const s3 = /^s3 +running +rollcall\/webapp +\d+ \w+ +up$/m;
+    const s3 = /^s3 +running +rollcall\/webapp +\d+ \w+ +2 +up$/m;
     const text = await until('s3 to be shown', () => cluster.succeed('ps'), {
       accept: (seen) => s3.test(seen),
     });
-    expect(text).toMatch(/^NODE +CONTAINER +IMAGE +AGE +AT ha$/m);
+    expect(text).toMatch(/^NODE +CONTAINER +IMAGE +AGE +RELEASE +AT ha$/m);
   });
 });
 

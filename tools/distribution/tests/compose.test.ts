@@ -43,12 +43,21 @@ test("the guide's internal route is open to members only", async () => {
   const override = join(await composition.stage.folder(), 'compose.override.yaml');
   await writeFile(override, /^# compose\.override\.yaml\n[^`]+/m.exec(guide)?.[0] ?? '');
   await composition.compose('-f', override, 'up', '--detach', 'haproxy', 'stock');
-  const script = "fetch('http://stock.internal/').then((response) => response.text()).then(console.log)";
-  await until('stock to respond', () => composition.exec('webapp', 'node', '-e', script), {
-    accept: (body) => body.includes('sessionViews'),
-  });
   const url = `http://${await composition.compose('port', 'haproxy', '80')}`;
-  expect((await request(url, { headers: { host: 'stock.internal' } })).status).toBe(403);
+  // Until stock has joined, its host leads to the web nodes.
+  await until(
+    'an outside client to be rejected',
+    () => request(url, { headers: { host: 'stock.internal' } }),
+    {
+      accept: ({ status }) => status === 403,
+    },
+  );
+  const script =
+    "fetch('http://stock.internal/').then((response) => response.json()).then(({ host }) => console.log(host))";
+  const stock = (await composition.compose('-f', override, 'ps', '--quiet', 'stock')).slice(0, 12);
+  await until('stock to respond to a member', () => composition.exec('webapp', 'node', '-e', script), {
+    accept: (host) => host === stock,
+  });
   await composition.compose('-f', override, 'rm', '--stop', '--force', 'stock');
 });
 
