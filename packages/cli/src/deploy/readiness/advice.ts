@@ -22,3 +22,16 @@ export function notReadyAdvice(reasons: readonly string[], readyTimeoutMs: numbe
     `If the app needs more time to start, such as for a migration, allow it: --ready-limit ${longer}.`,
   ];
 }
+
+const FILE_KEYS: Readonly<Record<string, string>> = {
+  ROLLCALL_CHECK: 'x-rollcall.check',
+  ROLLCALL_PORT: 'x-rollcall.port',
+};
+
+/** Rewrites the options in advice as the keys of an app file. */
+export function asFileKeys(advice: string): string {
+  return advice.replace(
+    /-e (ROLLCALL_\w+)=/g,
+    (_, name: string) => `${FILE_KEYS[name] ?? `environment.${name}`}: `,
+  );
+}

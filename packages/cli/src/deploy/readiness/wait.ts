@@ -12,6 +12,7 @@ import { displayName, type FoundContainer, isLive } from '../../model/container.
 import { CliError } from '../../model/errors.ts';
 import type { DeployContext } from '../context.ts';
 import type { ResponseWatch } from '../responses/watch.ts';
+import { asFileKeys } from './advice.ts';
 import type { HealthWatch } from './health-watch.ts';
 import { logExcerpt } from './log-excerpt.ts';
 import { type NotReady, notReady } from './not-ready.ts';
@@ -102,7 +103,8 @@ export async function untilReady(
       const first = awaited.find(({ node }) => node === late[0]?.node);
       const log = first && code === 'NOT_READY' ? await logExcerpt(first, engine) : [];
       const reasons = late.map(({ node, why }) => `${titles.get(node)}: ${why}`);
-      throw new CliError(code, message, { advice: [...reasons, ...log, ...advice] });
+      const remedies = first?.spec?.isFromFile ? advice.map(asFileKeys) : advice;
+      throw new CliError(code, message, { advice: [...reasons, ...log, ...remedies] });
     }
     progress.waiting(
       missing.map(({ node, why }) => `${titles.get(node)} (${shortened(why)})`).join(', ') ||

@@ -1,0 +1,10 @@
+import { expect, it } from 'vitest';
+import { asFileKeys, notReadyAdvice } from './advice.ts';
+
+it('advice for a service from an app file names keys instead of options', () => {
+  const advice = notReadyAdvice(['responded with 403', 'ECONNREFUSED'], 60_000).map(asFileKeys).join('\n');
+  expect(advice).toContain('environment.ROLLCALL_CHECK_HOST: shop.example.com');
+  expect(advice).toContain('x-rollcall.check: /health');
+  expect(advice).toContain('x-rollcall.port: 8000');
+  expect(advice).not.toContain('-e ');
+});
