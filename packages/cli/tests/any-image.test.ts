@@ -49,6 +49,7 @@ describe('an image without the Rollcall runtime', () => {
   /** What every container has, and what `up` sets. */
   const usual = [
     ...['HOME', 'HOSTNAME', 'PATH', 'PORT', 'ROLLCALL_PORT', 'ROLLCALL_ROUTE', 'ROLLCALL_SERVICE'],
+    'X_ROLLCALL_RELEASE',
     ...Object.keys(AMPLE_TIME),
   ].sort();
 

@@ -236,7 +236,7 @@ it('exchanges only missing layers with another engine, unless it has them in ano
 });
 
 it('saves and loads its images', async () => {
-  const archive = join(await stage.folder(), 'images.tar.gz');
+  const archive = join(await stage.folder(), 'images.tar');
   await host.rollcall('images', 'save', archive);
   await host.docker('rmi', ...OWN_IMAGES);
   await host.rollcall('images', 'load', archive);

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { rm } from 'node:fs/promises';
-import { archiveOf } from '@rollcall/docker';
+import { archiveOf, statusOf } from '@rollcall/docker';
 import {
   buildImage,
   type Container,
@@ -117,11 +117,22 @@ export class Stage {
         .splice(0)
         .map((container) => untilGone(() => container.remove({ force: true, v: true }))),
     );
-    await Promise.all(this.#networks.splice(0).map((network) => untilGone(() => network.remove())));
+    await Promise.all(this.#networks.splice(0).map((network) => untilGone(() => removeNetwork(network))));
     for (const image of this.#images.splice(0))
       await untilGone(() => withImageLock(() => image.remove({ force: true })));
     await Promise.all(this.#folders.splice(0).map((folder) => rm(folder, { recursive: true, force: true })));
   }
+}
+
+/**
+ * When containers are removed at the same time, Docker can lose count of a network's endpoints, and then
+ * rejects the removal of the empty network until it restarts: https://github.com/moby/moby/issues/42119
+ */
+async function removeNetwork(network: Network): Promise<void> {
+  await network.remove().catch(async (error: unknown) => {
+    if (statusOf(error) !== 403 || Object.keys((await network.inspect()).Containers ?? {}).length > 0)
+      throw error;
+  });
 }
 
 /**
