@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { request, Stage } from '@rollcall/testkit';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { appImage, ClusterUnderTest } from './cluster-under-test.ts';
+import { appImage, ClusterUnderTest, PATIENCE } from './cluster-under-test.ts';
 import { mostAtOnce } from './running-at-once.ts';
 
 const HOST = 'shop.example.com';
@@ -133,4 +133,15 @@ describe('the only node of an HTTP service with a volume', () => {
     const up = () => cluster.succeed('up', '-e', 'START_MS=0', '--order', 'start-first');
     expect(await mostAtOnce(cluster, 'web', up)).toBe(2);
   });
+});
+
+it('rollback restores the image that a tag had, and removes a variable that was added', async () => {
+  const build = (version: string) => stage.image('moving', `FROM ${image}\nENV VERSION=${version}\n`);
+  await cluster.succeed('up', '--image', await build('old'), '--env-rm', 'VERSION');
+  await cluster.succeed('up', '--image', await build('new'), '-e', 'BROKEN=/other');
+  expect([(await get('/')).text(), (await get('/other')).status]).toEqual(['new', 500]);
+  await cluster.succeed('rollback', '--watch', '0', ...PATIENCE);
+  expect([(await get('/')).text(), (await get('/other')).status]).toEqual(['old', 200]);
+  const [last, restored] = JSON.parse(await cluster.succeed('releases', '--json'));
+  expect([last.isCurrent, restored.isCurrent]).toEqual([false, true]);
 });

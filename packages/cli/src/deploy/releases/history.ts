@@ -1,5 +1,6 @@
 import * as v from 'valibot';
 import type { Cluster } from '../../cluster/cluster.ts';
+import { shortName } from '../../images/own-images.ts';
 import { CLUSTER_LABEL } from '../../model/labels.ts';
 import { isReleaseName } from '../../model/release-name.ts';
 import { type Release, releaseFile } from './release.ts';
@@ -30,7 +31,8 @@ export class History {
   /** Deletes the history of a cluster that has no containers, and the tags of its images. */
   static async discard(place: Place): Promise<void> {
     await place.engine.volumes.discard(volumeName(place.name));
-    await untagExcept(place, new Set());
+    // Image retention would keep the last wrapped images, which nothing can name without the history.
+    await untag(place, (name) => isReleaseName(name.replace(/-node$/, ''), place.name));
   }
 
   private constructor(place: Place, files: ReadonlyMap<string, string>) {
@@ -80,7 +82,8 @@ export class History {
    */
   async pruneImages(inUse: readonly string[]): Promise<void> {
     const released = this.releases.flatMap(({ services }) => services.flatMap(({ image }) => image ?? []));
-    await untagExcept(this.#place, new Set([...released, ...inUse]));
+    const kept = new Set([...released, ...inUse]);
+    await untag(this.#place, (name) => isReleaseName(name, this.#place.name) && !kept.has(shortName(name)));
   }
 
   async #write(files: readonly (readonly [string, string])[], current: number): Promise<void> {
@@ -96,10 +99,7 @@ function volumeName(cluster: string): string {
   return `rollcall.releases.${cluster}`;
 }
 
-async function untagExcept({ name: cluster, engine }: Place, kept: ReadonlySet<string>): Promise<void> {
+async function untag({ engine }: Place, isUnwanted: (name: string) => boolean): Promise<void> {
   const names = (await engine.images()).flatMap((image) => image.names);
-  for (const name of names.filter((each) => isReleaseName(each, cluster))) {
-    // Podman adds a registry to the name.
-    if (!kept.has(name.replace(/^(localhost|docker\.io)\//, ''))) await engine.removeUnusedImage(name);
-  }
+  for (const name of names.filter(isUnwanted)) await engine.removeUnusedImage(name);
 }
