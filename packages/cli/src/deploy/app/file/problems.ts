@@ -34,7 +34,9 @@ export function problemLines(
     const file = relative(directory, documents[depths.lastIndexOf(Math.max(...depths))]?.path ?? directory);
     const [section, service, ...keys] = path;
     const place =
-      section === 'services' ? `service ${service}: ${keys.join('.') || 'its name'}` : path.join('.');
+      section === 'services' && service !== undefined
+        ? `service ${service}: ${keys.join('.') || 'its name'}`
+        : path.join('.');
     return `${file}: ${place} ${reason}`;
   });
   return [...new Set(lines)];
