@@ -38,7 +38,7 @@ export const extraSettings = v.object({
   memoryReservation: v.exactOptional(v.number()),
   /** The volumes that the user manages, which `down --volumes` keeps. */
   externalVolumes: v.exactOptional(words),
-  /** How nodes are replaced. It is stored so that a rollback, a restart and an upgrade follow it too. */
+  /** How nodes are replaced. A rollback follows both; a restart and an upgrade follow the order. */
   updateOrder: v.exactOptional(v.picklist(ORDERS)),
   updateParallelism: v.exactOptional(v.number()),
   // Only plain containers have the following.

@@ -1,14 +1,12 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { SecretTexts } from '../../cluster/secrets.ts';
 import { containerName, type Spec } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
 import { HOLDER_LABEL, oneOffContainers } from '../../model/one-off.ts';
 import type { DeployContext } from '../context.ts';
+import { followToExit } from '../follow-to-exit.ts';
 import { createOneOff } from './create.ts';
 import { planJobVolumes } from './job-volumes.ts';
-
-const POLL_MS = 100;
 
 type JobContext = Cluster & Pick<DeployContext, 'progress' | 'signal'>;
 
@@ -77,17 +75,10 @@ function requireFreeName(job: string, cluster: Cluster): void {
 }
 
 /** Prints a container's output until it exits, and removes it. @returns its exit code */
-async function finish(id: string, { engine, progress, signal }: JobContext): Promise<number> {
-  for await (const line of engine.logs(id, { follow: true, tail: 'all', signal }))
-    progress.print(`${line}\n`);
-  // The log also ends on an interruption, and a moment before the engine records the exit.
-  for (;;) {
-    signal.throwIfAborted();
-    const { state, exitCode } = await engine.life(id);
-    if (state !== 'running' && state !== 'paused') {
-      await engine.remove(id);
-      return exitCode;
-    }
-    await sleep(POLL_MS, undefined, { signal });
-  }
+async function finish(id: string, context: JobContext): Promise<number> {
+  const exitCode = await followToExit(id, context);
+  // An interruption may have cut the output short, so the container stays for the next command to print.
+  context.signal.throwIfAborted();
+  await context.engine.remove(id);
+  return exitCode;
 }

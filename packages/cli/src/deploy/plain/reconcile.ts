@@ -1,15 +1,14 @@
 /** Plain containers run their image as it is. There is never more than one running for a service. */
-import { setTimeout as sleep } from 'node:timers/promises';
+import { allContainers } from '../../cluster/cluster.ts';
 import { withEqualImage } from '../../images/retention/equal-images.ts';
 import { type DesiredContainer, differences, type FoundContainer, isLive } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
 import { plainContainers } from '../../model/labels.ts';
 import { defaultPrefix, freeNames } from '../../model/names.ts';
 import type { DeployContext } from '../context.ts';
+import { followToExit } from '../follow-to-exit.ts';
 import { create, remove, start, stop } from '../reconcile/lifecycle.ts';
 import { untilPlainReady } from './ready.ts';
-
-const POLL_MS = 200;
 
 export interface DesiredPlain extends Pick<DesiredContainer, 'spec' | 'imageId'> {
   readonly service: string;
@@ -60,8 +59,7 @@ async function createSuccessor(
   old: readonly FoundContainer[],
   context: DeployContext,
 ): Promise<FoundContainer> {
-  const cluster = await context.read();
-  const taken = new Set([...cluster.containers, ...plainContainers(cluster)].map(({ node }) => node));
+  const taken = new Set(allContainers(await context.read()).map(({ node }) => node));
   const [node = service] = freeNames(defaultPrefix(service), 1, taken);
   const slot = old[0]?.slot;
   const desired: DesiredContainer = {
@@ -111,31 +109,17 @@ async function runJob(
   const { engine, progress } = context;
   // An interrupted deploy leaves its job running, and a migration must never run twice at once.
   for (const each of found.filter(isLive)) {
-    if (each.spec?.isJob) await untilExited(each, context);
+    if (each.spec?.isJob) await followToExit(each.id, context);
     else await stop(each, context);
   }
   const container = await createSuccessor(desired, found, context);
   for (const { id } of found) await engine.remove(id);
   await start(container, context);
-  const exitCode = await untilExited(container, context);
+  const exitCode = await followToExit(container.id, context);
   if (exitCode !== 0) {
     throw new CliError('JOB_FAILED', `the job ${desired.service} exited with code ${exitCode}`, {
       advice: 'Its output is above. No node was replaced.',
     });
   }
   progress.done(container.node, 'completed');
-}
-
-/** Shows a container's output until it exits. @returns its exit code */
-async function untilExited(
-  { id }: FoundContainer,
-  { engine, progress, signal }: DeployContext,
-): Promise<number> {
-  for await (const line of engine.logs(id, { follow: true, tail: 'all', signal }))
-    progress.print(`${line}\n`);
-  for (;;) {
-    const { state, exitCode } = await engine.life(id);
-    if (state !== 'running' && state !== 'paused') return exitCode;
-    await sleep(POLL_MS, undefined, { signal });
-  }
 }

@@ -1,7 +1,8 @@
-import { allContainers, type Cluster } from '../../cluster/cluster.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
 import { findTargets } from '../../cluster/targets.ts';
 import { type FoundContainer, isLive, isPlaceholder, isScalable } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
+import { plainContainers } from '../../model/labels.ts';
 
 /**
  * A node that the user has stopped is only selected by its own name.
@@ -21,7 +22,7 @@ export function selectTargets(cluster: Cluster, name: string | undefined): Found
       advice: `To run it now, use \`rollcall run ${name} -- COMMAND\`.`,
     });
   }
-  const plain = allContainers(cluster).filter(({ role }) => role === 'plain');
+  const plain = plainContainers(cluster);
   // Starting a container beside its successor would run two databases on one volume.
   if (
     candidates.some(({ id, service }) => plain.some((each) => each.service === service && each.id !== id))
