@@ -49,15 +49,18 @@ services:
   api:
     <<: *app
     environment: { VERSION: "\${VERSION}" }
+    logging: { driver: local }
     x-rollcall:
   seed:
     <<: *app
     command: [sh, -c, "echo seeding; exit \${SEED_EXIT:-0}"]
     depends_on: { store: { condition: service_healthy } }
+    logging: { driver: local }
   store:
     <<: *app
     environment: { IS_STORE: "1", CRASH: "\${STORE_CRASH:-}" }
     volumes: [data:/data]
+    logging: { driver: local }
 volumes: { data: {} }
 secrets: { token: { environment: TOKEN } }
 configs: { app: { file: ./app.conf } }
@@ -121,6 +124,12 @@ test('one command starts nodes, a job and a plain container, with their secrets 
   expect(await get()).toMatchObject({ version: '1', price: '$5', token: 'first$ecret', config: 'one' });
   expect(await get('via/store:3000')).toMatchObject({ starts: 'x' });
   expect(await get('via/api:3000')).toMatchObject({ version: '1', token: null });
+});
+
+test('each container has the log driver of its service', async () => {
+  const names = ['api1', 'seed1', 'store1'].map((node) => `${name}-${node}`).join(' ');
+  const drivers = await terminal.run(`docker inspect --format '{{.HostConfig.LogConfig.Type}}' ${names}`);
+  expect(drivers).toBe('local\nlocal\nlocal\n');
 });
 
 test('a second deploy changes nothing', async () => {

@@ -71,3 +71,18 @@ it('a read-only root keeps inherited volumes and gets no tmpfs over a volume', (
   expect(HostConfig.Binds).toEqual(['abc:/data', 'n:/nodes']);
   expect(HostConfig.Tmpfs).toEqual({ '/run': 'mode=1777' });
 });
+
+it.each([
+  ['local', { Type: 'local', Config: { tag: 'shop' } }],
+  ['syslog', { Type: 'syslog', Config: { 'syslog-facility': 'local0', tag: 'shop' } }],
+  ['json-file', { Type: 'json-file', Config: { 'max-size': '10m', 'max-file': '3', tag: 'shop' } }],
+])('the log driver %s inherits options only if it is the default driver', (logDriver, expected) => {
+  const spec = { image: 'x', env: {}, logOptions: { tag: 'shop' }, extras: { logDriver } };
+  const log = { Type: 'syslog', Config: { 'syslog-facility': 'local0' } };
+  const { HostConfig } = createOptions(
+    'blue',
+    { node: 's1', role: 'backend', spec, imageId: 'i' },
+    { ...defaults, log },
+  );
+  expect(HostConfig.LogConfig).toEqual(expected);
+});

@@ -69,7 +69,7 @@ export function createOptions(cluster: string, container: DesiredContainer, defa
       RestartPolicy: { Name: 'unless-stopped' },
       Binds,
       Tmpfs,
-      LogConfig: logConfig(defaults.log, spec.logOptions),
+      LogConfig: logConfig(defaults.log, spec.logOptions, spec.extras?.logDriver),
       ...hostSettings(spec),
       ...extraHostOptions(spec.extras),
       ...plain?.hostOptions,

@@ -14,10 +14,16 @@ const DEFAULT_CAP = { 'max-size': '10m', 'max-file': '3' };
 /**
  * The log configuration of a new container. Only `json-file` grows without limit, and most other drivers reject its options.
  *
- * @param defaults what the engine gives a container that specifies nothing
+ * @param engineDefaults what the engine gives a container that specifies nothing
  * @param options the user's `--log-opt`
+ * @param driver the user's driver, to which the options of the engine's default driver do not apply
  */
-export function logConfig(defaults: LogConfig, options: Environment = {}) {
+export function logConfig(
+  engineDefaults: LogConfig,
+  options: Environment = {},
+  driver = engineDefaults.Type,
+) {
+  const defaults = driver === engineDefaults.Type ? engineDefaults : { Type: driver };
   const Config = { ...defaults.Config, ...options };
   const isCapped = 'max-size' in Config || Number.parseFloat(defaults.Size ?? '') > 0;
   const needsCap = defaults.Type === 'json-file' && !isCapped;

@@ -136,6 +136,7 @@ it.each<[object, object, string]>([
     {},
     'inside the mount at /etc/app',
   ],
+  [web({ logging: { driver: 'none' } }), {}, 'services.web.logging.driver cannot be none'],
   [web({}, { rout: '/' }), {}, 'services.web.x-rollcall.rout is unknown; did you mean route?'],
   [web({}, { route: ['a.test'] }), {}, 'x-rollcall.route must be one string'],
   [

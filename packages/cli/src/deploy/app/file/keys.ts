@@ -96,7 +96,12 @@ const common = {
   user: text,
   working_dir: text,
   labels: textsByName,
-  logging: mapping({ driver: text, options: textsByName }),
+  logging: mapping({
+    driver: scalar('cannot be none, because a deploy reads the log: use local', (driver) =>
+      driver === 'none' ? undefined : driver,
+    ),
+    options: textsByName,
+  }),
   extra_hosts: texts,
   dns: texts,
   sysctls: textsByName,
