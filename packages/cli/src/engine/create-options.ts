@@ -9,6 +9,7 @@ import {
   statsAddress,
 } from '../model/container.ts';
 import { entrypointOf } from '../model/image-config.ts';
+import { shortId } from '../model/kept-name.ts';
 import { containerLabels } from '../model/labels.ts';
 import { CERTIFICATE_STORE } from '../model/mounts.ts';
 import { balancerName } from '../model/names.ts';
@@ -113,9 +114,9 @@ function serviceVariables({ service, routes }: Spec): Environment {
   };
 }
 
-/** The image is part of it, because a deploy without an app file changes no release number. */
+/** The image is part of it, because a spec need not have a release number. */
 function releaseVariable({ spec, imageId }: DesiredContainer): Environment {
-  const image = imageId.replace('sha256:', '').slice(0, 12);
+  const image = shortId(imageId);
   return { X_ROLLCALL_RELEASE: spec.release === undefined ? image : `${spec.release}-${image}` };
 }
 
