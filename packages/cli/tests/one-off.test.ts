@@ -140,7 +140,9 @@ describe.each(['run', 'exec'])('rollcall %s', (command) => {
     const session = shell(script, { hasTerminal: true });
     await session.printed('waiting');
     const [device = '', mode] = String(session.stdout).split('\r\n');
-    execFileSync('stty', ['-F', device, 'rows', '50', 'cols', '132']);
+    // As when a window is dragged.
+    const drag = Array.from({ length: 30 }, (_, step) => ['cols', String(100 + step)]).flat();
+    execFileSync('stty', ['-F', device, ...drag, 'rows', '50', 'cols', '132']);
     await session.printed('resized\r\n');
     session.stdin.write('\u0003');
     await session.exitCode;

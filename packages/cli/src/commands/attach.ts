@@ -133,7 +133,11 @@ function shareTerminal(
   process: AttachedProcess,
   { stdin, stdout }: { readonly stdin: ReadStream; readonly stdout: WriteStream },
 ): () => void {
-  const resize = () => void process.resize({ rows: stdout.rows, columns: stdout.columns });
+  // The engine handles concurrent requests in any order, which could leave the command with an earlier size.
+  let resized = Promise.resolve();
+  const resize = () => {
+    resized = resized.then(() => process.resize({ rows: stdout.rows, columns: stdout.columns }));
+  };
   // A terminal that has hung up rejects every mode.
   stdin.on('error', () => undefined).setRawMode(true);
   // Node's raw mode still turns LF into CRLF, which misplaces the cursor in full-screen programs.
