@@ -160,17 +160,21 @@ describe.concurrent('at the deadline', () => {
 
   it('a handler is signalled at the deadline, and its late answer is dropped', async () => {
     const query = drainNamed('late');
-    const over = new AbortController();
+    // The handler's deadline can pass before or after the asker's.
+    let release = () => {};
+    const released = new Promise<void>((resolve) => {
+      release = resolve;
+    });
     let answered = false;
     clusters.b.queries.answer(query, async (_payload, { signal }) => {
       await new Promise((resolve) => signal.addEventListener('abort', resolve));
-      await new Promise((resolve) => over.signal.addEventListener('abort', resolve));
+      await released;
       answered = true;
       return applied(0);
     });
     const { missing } = await clusters.a.queries.ask(query, leaving, { nodes: ['b'], timeoutMs });
     expect(missing).toEqual(['b']);
-    over.abort();
+    release();
     await until('the late answer', () => answered);
     const next = drainNamed('after it');
     clusters.b.queries.answer(next, async () => applied(0));
