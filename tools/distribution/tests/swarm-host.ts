@@ -23,7 +23,8 @@ if test -e cgroup.controllers; then
   for process in $(cat cgroup.procs); do echo "$process" > processes/cgroup.procs || true; done
   sed 's/^/+/; s/ / +/g' cgroup.controllers > cgroup.subtree_control
 fi
-exec dockerd --log-level warn
+# As in the private engine: less CPU time for garbage collection.
+GOGC=400 exec dockerd --log-level warn
 `;
 
 /** A method that dockerode has and its types lack. */

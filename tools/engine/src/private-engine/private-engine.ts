@@ -163,7 +163,8 @@ async function launch(identity: Identity): Promise<string | undefined> {
 function spawnDetached(command: string, args: string[], log: number): { ended(): string | undefined } {
   const daemon = spawn(command, args, {
     cwd: '/',
-    env: daemonEnvironment(commandEnvironment()),
+    // The daemons have small heaps, so Go's default collects garbage constantly. This trades memory for CPU time.
+    env: { ...daemonEnvironment(commandEnvironment()), GOGC: '400' },
     detached: true,
     stdio: ['ignore', log, log],
   });
