@@ -1,14 +1,10 @@
-import { cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { createRequire } from 'node:module';
-import { dirname, join } from 'node:path';
+import { cp, readdir, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { writeSources } from '@rollcall/images';
 import { sourceOf } from './build-image-project.ts';
-import { bundleProgram } from './bundle.ts';
 import { contextToCarry } from './context.ts';
 import { readImageProject } from './image-project.ts';
-
-/** The engine's client reads them at run time, from beside its own file. */
-const SCHEMAS = 'proto';
+import { writeProgram } from './program.ts';
 
 /**
  * Writes the package `rollcall` into `dist`: the command with all that it needs, and what the images are built from. It
@@ -19,13 +15,7 @@ const SCHEMAS = 'proto';
  */
 export async function writeInstallable(workspace: string): Promise<string> {
   const folder = join(workspace, 'dist');
-  await rm(folder, { recursive: true, force: true });
-  await mkdir(folder);
-  for (const [path, { content }] of await bundleProgram(join(workspace, 'packages/cli'))) {
-    await writeFile(join(folder, path), path === 'main.js' ? `#!/usr/bin/env node\n${content}` : content);
-  }
-  const client = createRequire(join(workspace, 'packages/docker/package.json')).resolve('dockerode');
-  await cp(join(dirname(client), SCHEMAS), join(folder, SCHEMAS), { recursive: true });
+  await writeProgram(workspace, folder);
   await writeSources(join(folder, 'image-sources'), await sourcesIn(workspace));
   for (const file of ['LICENSE', 'README.md']) await cp(join(workspace, file), join(folder, file));
   await writeFile(join(folder, 'package.json'), await manifestFor(workspace));

@@ -2,6 +2,7 @@
  * In the workspace's root:
  * - `node dist/main.js images/<name>` makes sure that the engine has this image.
  * - `node dist/main.js bake` writes what `docker buildx bake` needs.
+ * - `node dist/main.js program` bundles the `rollcall` command for `packages/cli/bin`.
  * - `node dist/main.js installable` writes the package `rollcall` into `dist`.
  * - `node dist/main.js sbom images/<name>` prints what is in this image, as the engine has it, in SPDX. With a folder
  *   after it, it writes that for a registry.
@@ -14,6 +15,7 @@ import { billOfMaterials } from './bill-of-materials.ts';
 import { buildImageProject } from './build-image-project.ts';
 import { ImageBuilderError } from './errors.ts';
 import { writeInstallable } from './installable.ts';
+import { writeProgram } from './program.ts';
 import { writeForRegistry } from './registry-folder.ts';
 
 const say = (line: string) => process.stdout.write(`${line}\n`);
@@ -21,6 +23,7 @@ const say = (line: string) => process.stdout.write(`${line}\n`);
 try {
   const [what = '.', folder = '.', registryFolder] = process.argv.slice(2);
   if (what === 'bake') say(await writeBakeFile(process.cwd()));
+  else if (what === 'program') await writeProgram(process.cwd(), resolve('packages/cli/dist/program'));
   else if (what === 'installable') say(await writeInstallable(process.cwd()));
   else if (what === 'sbom') await sbom(resolve(folder), registryFolder);
   else await build(resolve(what));

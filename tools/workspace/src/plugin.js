@@ -7,7 +7,7 @@ import { inferProjects } from './targets.js';
  * @type {import('nx/src/devkit-exports.js').CreateNodesV2}
  */
 export const createNodesV2 = [
-  '*/*/{Dockerfile,src/index.ts,src/**/*.test.ts,tests/**/*.test.ts}',
+  '*/*/{Dockerfile,bin/rollcall.js,src/index.ts,src/**/*.test.ts,tests/**/*.test.ts}',
   (files, _, { workspaceRoot }) =>
     [...inferProjects(files, dependenciesIn(workspaceRoot))].map(([root, { from, targets }]) => [
       from,

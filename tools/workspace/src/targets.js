@@ -10,6 +10,7 @@ const GROUPS = ['packages', 'images', 'tools'];
  * | file | target |
  * | --- | --- |
  * | `src/index.ts` | `build`: bundles the package into `dist` |
+ * | `bin/rollcall.js` | `build`: also bundles the command with its dependencies |
  * | `images/<name>/Dockerfile` | `build`: builds the image on the engine |
  * | `src/**\/*.test.ts` | `test`: without a build |
  * | `tests/**\/*.test.ts` | `test`: on the engine, after the images that the project depends on |
@@ -62,6 +63,7 @@ function inferTargets(root, files, inheritsTests) {
   /** @type {Record<string, Target>} */
   const targets = {};
   if (isImage(root, files)) targets['build'] = buildImage(root);
+  else if (files.includes('bin/rollcall.js')) targets['build'] = buildCommand(root);
   else if (files.includes('src/index.ts')) targets['build'] = buildPackage(root);
 
   if (inheritsTests || files.some((file) => file.startsWith('tests/'))) targets['test'] = testOnEngine(root);
@@ -82,6 +84,28 @@ function buildPackage(root) {
     cache: true,
     inputs: ['production', '{workspaceRoot}/tools/workspace/src/build-package.js'],
     outputs: ['{projectRoot}/dist/*.js', '{projectRoot}/dist/*.js.map', '{projectRoot}/dist/chunks'],
+  };
+}
+
+/**
+ * `^build` would also build the images that the command's tests need, which takes an engine.
+ *
+ * @param {string} root
+ * @returns {Target}
+ */
+function buildCommand(root) {
+  const { command, inputs = [], outputs = [], ...target } = buildPackage(root);
+  return {
+    ...target,
+    command: `${command} && cd ../.. && node tools/image-builder/dist/main.js program`,
+    inputs: [...inputs, '^production', '{workspaceRoot}/tools/image-builder/src/{bundle,program}.ts'],
+    outputs: [...outputs, '{projectRoot}/dist/program'],
+    dependsOn: [
+      {
+        projects: ['packages/*', `!${root}`, '@rollcall/engine', '@rollcall/image-builder'],
+        target: 'build',
+      },
+    ],
   };
 }
 

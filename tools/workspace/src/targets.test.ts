@@ -16,6 +16,12 @@ test('building a package depends on no other one, so an edit rebuilds that packa
   expect(targetsOf('packages/membership', ['src/index.ts'])['build']?.dependsOn).toBeUndefined();
 });
 
+test('the command is bundled again when a dependency changes, and needs no image', () => {
+  const { build } = targetsOf('packages/cli', ['src/index.ts', 'bin/rollcall.js']);
+  expect(build?.inputs).toContain('^production');
+  expect(build?.dependsOn).not.toContain('^build');
+});
+
 test('a folder in images with a Dockerfile is an image', () => {
   expect(targetsOf('images/nginx', ['Dockerfile'])['build']?.command).toMatch(/ images\/nginx$/);
 });
