@@ -35,7 +35,7 @@ const options = {
   ),
   ...group('Rollout options', {
     ...rolloutOptions,
-    'at-a-time': batchSize({ defaultText: 'all, or 1 with an IMAGE' }),
+    'at-a-time': batchSize({ defaultText: 'all, or with an IMAGE 1 and then a third of the rest' }),
     'renew-anon-volumes': renewAnonVolumes,
   }),
   'dry-run': dryRun,
@@ -78,7 +78,7 @@ export const deploy = defineCommand({
       host.stdout.write(await deployComposed({ services: named, files: file, project, order, limits }, host));
       return;
     }
-    const { service = DEFAULT_SERVICE, 'at-a-time': atATime = 1 } = values;
+    const { service = DEFAULT_SERVICE, 'at-a-time': atATime } = values;
     if (imageName === undefined) return await deployFile(await requireProject(values, host), values, host);
     const orchestrator = await openCluster(values, host);
     const found = await requireCluster(await orchestrator.read());

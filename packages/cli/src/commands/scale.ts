@@ -34,7 +34,7 @@ export const scale = defineCommand({
     requireBalancer(found);
     const { spec, imageId } = findTemplate(found, service);
     const prefix = currentPrefix(found.containers, service);
-    const desired = { service, count, prefix, spec, imageId, replace: false, atATime: 1 };
+    const desired = { service, count, prefix, spec, imageId, replace: false };
     const isChanged = await orchestrator.apply({ services: [desired] }, found, values);
     const verb = isChanged ? 'now has' : 'has';
     host.stdout.write(`${found.name} ${verb} ${counted(count, `${service} node`)}\n`);

@@ -28,7 +28,7 @@ export const upgrade = defineCommand({
   ],
   options: { ...rolloutOptions, ...clusterOptions },
   examples: [
-    ['Upgrade one node at a time', 'rollcall upgrade'],
+    ['Upgrade the cluster', 'rollcall upgrade'],
     ['Upgrade three nodes at a time', 'rollcall upgrade --at-a-time 3'],
   ],
   locks: true,

@@ -9,8 +9,8 @@ import type { RolloutOptions } from './context.ts';
 import type { ServiceKey } from './converge/target.ts';
 import type { DrainResult } from './drain.ts';
 import type { Job } from './one-off/job.ts';
+import type { Pacing } from './reconcile/batches.ts';
 import type { DesiredCluster } from './reconcile/plan.ts';
-import type { RestartPacing } from './restart/plan.ts';
 
 export interface ApplyOptions extends RolloutOptions {
   /** The contents of the secrets on the command line. Other secrets are taken from the existing nodes. */
@@ -21,7 +21,7 @@ export interface ApplyOptions extends RolloutOptions {
   readonly awaitingRoutes?: readonly string[];
 }
 
-export type RestartOptions = RolloutOptions & RestartPacing;
+export type RestartOptions = RolloutOptions & Pacing;
 
 /**
  * Runs the nodes of one cluster. Commands state what they want through this interface and leave open how containers

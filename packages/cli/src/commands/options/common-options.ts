@@ -129,7 +129,7 @@ export const readyTimeout = integer({
 
 /** The options that control how nodes are replaced. */
 export const rolloutOptions = {
-  'at-a-time': batchSize({ fallback: 1 }),
+  'at-a-time': batchSize({ defaultText: '1 and then a third of the rest' }),
   order: single({
     description: 'start-first starts a new node before the old one stops; stop-first does the reverse',
     placeholder: 'ORDER',

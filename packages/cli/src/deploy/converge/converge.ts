@@ -7,9 +7,8 @@ import { requireImage } from '../../images/require-image.ts';
 import { nodeImage } from '../../images/wrap/node-image.ts';
 import { type DesiredContainer, liveBalancers } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
-import { currentPrefix, serviceNodes } from '../../model/nodes.ts';
+import { currentPrefix } from '../../model/nodes.ts';
 import type { Order } from '../../model/order.ts';
-import { safeOrder } from '../../model/safe-order.ts';
 import { servesNames } from '../../model/service-names.ts';
 import type { RolloutOptions } from '../context.ts';
 import type { Orchestrator } from '../orchestrator.ts';
@@ -147,9 +146,7 @@ function desiredNodes(
   { containers }: Cluster,
   options: ConvergeOptions,
 ): DesiredNodes {
-  const { order = spec.extras?.updateOrder, 'at-a-time': atATime = spec.extras?.updateParallelism } = options;
-  const nodes = serviceNodes(containers, service);
-  const stopsFirst = (order ?? safeOrder(nodes, nodes)) === 'stop-first';
+  const { order = spec.extras?.updateOrder, 'at-a-time': atATime } = options;
   return {
     service,
     count,
@@ -158,6 +155,7 @@ function desiredNodes(
     order,
     prefix: currentPrefix(containers, service),
     replace: true,
-    atATime: atATime ?? (stopsFirst ? 1 : Math.max(1, count)),
+    atATime,
+    skipsCanary: true,
   };
 }

@@ -7,6 +7,7 @@ import { MADE_FROM, nodeImage, RUNTIME_IMAGE } from '../../images/wrap/node-imag
 import { type DesiredContainer, type FoundContainer, isLive } from '../../model/container.ts';
 import { withIpv6Network } from '../../model/networks.ts';
 import { serviceNames } from '../../model/nodes.ts';
+import type { Pacing } from '../reconcile/batches.ts';
 import type { DesiredCluster } from '../reconcile/plan.ts';
 import type { DesiredNodes } from '../reconcile/plan-nodes.ts';
 import { desiredNodes } from './nodes.ts';
@@ -18,7 +19,7 @@ import { desiredNodes } from './nodes.ts';
  */
 export async function upgradedCluster(
   { name, engine, containers }: Omit<Cluster, 'all'>,
-  rollout: Pick<DesiredNodes, 'atATime' | 'order'>,
+  rollout: Pacing,
   host: ImageHost,
 ): Promise<DesiredCluster> {
   for (const image of await usedOwnImages(containers, engine)) await obtainImage(engine, image, host);

@@ -8,21 +8,17 @@ import {
 import { isAnonymous } from '../../model/mounts.ts';
 import { byNumber, freeNames, isNumbered } from '../../model/names.ts';
 import { groupBySlot, type Slot } from '../../model/nodes.ts';
-import type { Order } from '../../model/order.ts';
 import { safeOrder } from '../../model/safe-order.ts';
+import { inBatches, type Pacing } from './batches.ts';
 import { type Batch, type Part, type Replacement, reason, remove, type Step } from './steps.ts';
 
 /** The desired state of a service: a number of identical nodes. */
-export interface DesiredNodes extends Pick<DesiredContainer, 'spec' | 'imageId'> {
+export interface DesiredNodes extends Pick<DesiredContainer, 'spec' | 'imageId'>, Pacing {
   readonly service: string;
   readonly count: number;
   readonly prefix: string;
   /** Whether outdated nodes are replaced. Otherwise only the number of nodes matters. */
   readonly replace: boolean;
-  /** How many are replaced at a time. */
-  readonly atATime: number;
-  /** By default, the order that is safe for the nodes' volumes. */
-  readonly order?: Order | undefined;
 }
 
 type Named = Pick<DesiredContainer, 'node'>;
@@ -72,12 +68,12 @@ export function planNodes(
     const slot = outdated[index];
     return slot ? [{ old: liveMembers(slot), by: { ...by, slot: slot.first.slot } }] : [];
   });
-  const batches = [...verificationBatch(unverified), ...rollingBatches(replace, desired.atATime)].map(
-    (batch) => ({
-      ...batch,
-      order: orderFor(batch.old),
-    }),
-  );
+  const order = orderFor(replace.flatMap(({ old }) => old));
+  const groups = inBatches(replace, { ...desired, order }, desired.spec);
+  const batches = [...verificationBatch(unverified), ...groups.map(rollingBatch)].map((batch) => ({
+    ...batch,
+    order: orderFor(batch.old),
+  }));
   const surplus = [...outdated.slice(successors.length), ...current.slice(count)];
   const replaced = settled.flatMap(({ more }) => more.filter(isLive));
   return {
@@ -110,18 +106,13 @@ function verificationBatch(unverified: readonly Slot[]): Omit<Batch, 'order'>[] 
   return start.length > 0 ? [{ create: [], start, old, why: 'replaced' }] : [];
 }
 
-function rollingBatches(replace: readonly Replacement[], atATime: number): Omit<Batch, 'order'>[] {
-  const batches: Omit<Batch, 'order'>[] = [];
-  for (let at = 0; at < replace.length; at += atATime) {
-    const group = replace.slice(at, at + atATime);
-    batches.push({
-      create: group.map(({ by }) => by),
-      start: [],
-      old: group.flatMap(({ old }) => old),
-      why: reason(group),
-    });
-  }
-  return batches;
+function rollingBatch(group: readonly Replacement[]): Omit<Batch, 'order'> {
+  return {
+    create: group.map(({ by }) => by),
+    start: [],
+    old: group.flatMap(({ old }) => old),
+    why: reason(group),
+  };
 }
 
 function planNoNodes(

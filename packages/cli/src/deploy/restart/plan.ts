@@ -7,17 +7,11 @@ import {
 import { CliError } from '../../model/errors.ts';
 import { freeNames, prefixOf } from '../../model/names.ts';
 import { groupBySlot, serviceNodes } from '../../model/nodes.ts';
-import type { Order } from '../../model/order.ts';
 import { safeOrder } from '../../model/safe-order.ts';
+import { inBatches, type Pacing } from '../reconcile/batches.ts';
 import type { Batch, Step } from '../reconcile/steps.ts';
 
 const WHY = 'restarted';
-
-export interface RestartPacing {
-  readonly atATime: number;
-  /** By default, the order that is safe for the nodes' volumes. */
-  readonly order?: Order | undefined;
-}
 
 /**
  * Returns the steps that replace nodes by copies of themselves. Unlike a restart in place, that keeps a service with a
@@ -29,7 +23,7 @@ export interface RestartPacing {
 export function planRestart(
   nodes: readonly FoundContainer[],
   all: readonly FoundContainer[],
-  pacing: RestartPacing,
+  pacing: Pacing,
 ): Step[] {
   const taken = new Set(all.map(({ node }) => node));
   const services = new Set(nodes.filter(isScalable).flatMap(({ service }) => service ?? []));
@@ -50,21 +44,19 @@ function serviceBatches(
   restarted: readonly FoundContainer[],
   peers: readonly FoundContainer[],
   taken: Set<string>,
-  { atATime, order }: RestartPacing,
+  { atATime, order }: Pacing,
 ): Batch[] {
   const slots = groupBySlot(peers).filter(({ first }) => restarted.some(({ slot }) => slot === first.slot));
-  const batches: Batch[] = [];
-  for (let at = 0; at < slots.length; at += atATime) {
-    const group = slots.slice(at, at + atATime);
+  const pacing = { atATime, order: order ?? safeOrder(peers, peers) };
+  return inBatches(slots, pacing, slots[0]?.first.spec).map((group) => {
     const create = group.map(({ first, more }) => {
       const [node = ''] = freeNames(prefixOf(first.node), 1, taken);
       taken.add(node);
       return { ...copyOf(first, more), node };
     });
     const old = group.flatMap(({ first, more }) => [first, ...more]);
-    batches.push({ create, start: [], old, why: WHY, order: order ?? safeOrder(old, peers) });
-  }
-  return batches;
+    return { create, start: [], old, why: WHY, order: order ?? safeOrder(old, peers) };
+  });
 }
 
 /** @param others the other containers in its slot */

@@ -2,15 +2,16 @@ import { collectSecrets } from '../../cluster/secrets.ts';
 import type { FoundContainer } from '../../model/container.ts';
 import type { DeployContext } from '../context.ts';
 import { untilPlainReady } from '../plain/ready.ts';
+import type { Pacing } from '../reconcile/batches.ts';
 import { stop } from '../reconcile/lifecycle.ts';
 import { apply, requireFreeNames } from '../reconcile/reconcile.ts';
 import { stepSpecs } from '../reconcile/steps.ts';
-import { planRestart, type RestartPacing } from './plan.ts';
+import { planRestart } from './plan.ts';
 
 /** Restarts containers with their images and specs. Nodes are replaced, and plain containers stop and start. */
 export async function restart(
   targets: readonly FoundContainer[],
-  pacing: RestartPacing,
+  pacing: Pacing,
   context: DeployContext,
 ): Promise<void> {
   const { engine, name, containers } = context;
