@@ -30,7 +30,8 @@ export const ps = defineCommand({
     const [found, overview] = await Promise.all([orchestrator.read(), orchestrator.status()]);
     const { name } = found;
     if (asJson) stdout.write(`${JSON.stringify(overview, undefined, 2)}\n`);
-    else if (overview.nodes.length > 0) stdout.write(overviewText(overview, new Date(), createPaint(stdout)));
+    else if (overview.nodes.length > 0)
+      stdout.write(overviewText(overview, new Date(), createPaint(stdout), found.engine.host));
     else {
       const start = `Start it with \`rollcall up${clusterFlag(name)}\`.`;
       stderr.write(asTyped([`there is no cluster "${name}"`, ...otherClusters(found), start, ''].join('\n')));

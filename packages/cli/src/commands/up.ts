@@ -166,7 +166,9 @@ export const up = defineCommand({
     const [first] = services;
     const next = first ? ['ps', `scale ${first.count + 2}${serviceFlag(first.service)}`] : ['ps'];
     const headline = `${name} is up: ${counts.join(', ')}${isChanged ? '' : ' (no changes)'}`;
-    host.stdout.write(resultText(headline, overview, next, createPaint(host.stdout)));
+    host.stdout.write(
+      resultText(headline, overview, next, createPaint(host.stdout), { engineHost: engine.host }),
+    );
     for (const warning of await clientAddressWarnings(await orchestrator.read())) host.progress.warn(warning);
   },
 });

@@ -44,7 +44,9 @@ export const upgrade = defineCommand({
     const now = await orchestrator.read();
     const paint = createPaint(host.stdout);
     const headline = `${found.name} runs Rollcall ${VERSION}${isChanged ? '' : ' (no changes)'}`;
-    host.stdout.write(resultText(headline, await orchestrator.status(), ['ps'], paint));
+    host.stdout.write(
+      resultText(headline, await orchestrator.status(), ['ps'], paint, { engineHost: now.engine.host }),
+    );
     const notes = (await versionNotes(await withUnmanagedNodes(now), VERSION)).map(asTyped);
     if (notes.length > 0) host.stdout.write(`\n${list('Not upgraded', notes, paint)}`);
   },

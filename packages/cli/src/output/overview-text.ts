@@ -3,6 +3,7 @@ import type { ServiceLine } from '../cluster/overview/services.ts';
 import { displayName } from '../model/container.ts';
 import { clusterFlag, serviceFlag } from '../model/flags.ts';
 import { shortImage } from '../model/release-name.ts';
+import { serverName } from '../model/server-name.ts';
 import { DEFAULT_SERVICE, routesVariable } from '../model/service-variables.ts';
 import { certificatesTable, sameOrEach, trustNote } from './certificates.ts';
 import { routeNotes } from './notes.ts';
@@ -12,7 +13,7 @@ import { age, asTyped, type Color, list, type Paint, table } from './text.ts';
 const NOTHING = '-';
 
 /** What `ps` prints: the balancers, the nodes, and what needs attention. */
-export function overviewText(overview: Overview, now: Date, paint: Paint): string {
+export function overviewText(overview: Overview, now: Date, paint: Paint, engineHost?: string): string {
   const { services, refused, problems } = overview;
   const titles = new Map(overview.nodes.map((line) => [line.node, lineTitle(line)]));
   const balancers = overview.nodes.filter(({ role }) => role === 'balancer');
@@ -35,7 +36,10 @@ export function overviewText(overview: Overview, now: Date, paint: Paint): strin
       ['BALANCER', 'CONTAINER', 'IMAGE', 'AGE', 'ADDRESSES'],
       balancers.map((line) => {
         const published = line.container?.published;
-        return [...containerCells(line, now, paint), published ? addressesText(published) : NOTHING];
+        return [
+          ...containerCells(line, now, paint),
+          published ? addressesText(published, serverName(engineHost)) : NOTHING,
+        ];
       }),
     ),
     ...groups,

@@ -92,3 +92,11 @@ it.each([
 it('suggests no request for an internal service', () => {
   expect(requestFor('@internal', { bind: '127.0.0.1', http: 8080, stats: 1936 })).toBeUndefined();
 });
+
+it("names a remote engine's host, except for ports that only it can reach", () => {
+  const text = resultText('blue is up', overview, [], plain, { engineHost: 'ssh://deploy@example.com' });
+  expect(text).toContain(
+    'http://example.com:8080/  stats page http://127.0.0.1:1936/  tcp:5432 at example.com:5433',
+  );
+  expect(text).toContain('nc example.com 5433');
+});

@@ -3,6 +3,7 @@ import { INTERNAL_ROUTE, tcpPortOf } from '@rollcall/membership';
 import type { Overview } from '../cluster/overview/overview.ts';
 import { type Published, statsAddress } from '../model/container.ts';
 import { clusterFlag } from '../model/flags.ts';
+import { serverName } from '../model/server-name.ts';
 import { certificatesTable, trustNote } from './certificates.ts';
 import { exposureNotes, routeNotes } from './notes.ts';
 import { COMMAND, type Paint } from './text.ts';
@@ -12,19 +13,24 @@ import { COMMAND, type Paint } from './text.ts';
  *
  * @param next the commands to suggest, without `rollcall`
  * @param service limits the suggested requests to one service
+ * @param engineHost the engine's address
  */
 export function resultText(
   headline: string,
   overview: Overview,
   next: readonly string[],
   paint: Paint,
-  service?: string,
+  { service, engineHost }: { readonly service?: string | undefined; readonly engineHost?: string } = {},
 ): string {
+  const server = serverName(engineHost);
   const addresses = overview.nodes.flatMap(({ node, container }) =>
-    container?.published ? [`${node.padEnd(8)}  ${addressesText(container.published)}`] : [],
+    container?.published ? [`${node.padEnd(8)}  ${addressesText(container.published, server)}`] : [],
   );
   const flag = clusterFlag(overview.cluster);
-  const commands = [...sampleRequests(overview, service), ...next.map((each) => `${COMMAND} ${each}${flag}`)];
+  const commands = [
+    ...sampleRequests(overview, service, server),
+    ...next.map((each) => `${COMMAND} ${each}${flag}`),
+  ];
   const indented = (lines: readonly string[]) => lines.map((line) => `  ${line}\n`).join('');
   return [
     `${headline}\n`,
@@ -52,7 +58,7 @@ export function appResultText(
 ): string {
   const balancer = overview.nodes.find(({ container }) => container?.published);
   const published = balancer?.container?.published;
-  const server = /^(ssh|tcp):/.test(engineHost) ? new URL(engineHost).hostname : undefined;
+  const server = serverName(engineHost);
   const lines = overview.services.flatMap(({ service, routes }) => {
     const [route] = routes[balancer?.node ?? ''] ?? [];
     if (route === undefined || !published) return [];
@@ -75,7 +81,7 @@ function routeAddress(
   { bind, http, https, tcp }: Published,
   server: string | undefined,
 ): string {
-  const machine = server ?? hostAndPort(bind, http).replace(/:\d+$/, '');
+  const machine = urlHost(reachableAt(bind, server));
   const tcpPort = tcpPortOf(route);
   if (tcpPort !== undefined) return `${machine}:${tcp?.[tcpPort] ?? https ?? tcpPort}`;
   const [, host = '', path = ''] = /^([^/]*)\/?(.*)$/.exec(route) ?? [];
@@ -85,7 +91,11 @@ function routeAddress(
 }
 
 /** Suggests one request for each service, to its first route through the first balancer. */
-function sampleRequests({ nodes, services }: Overview, wanted: string | undefined): string[] {
+function sampleRequests(
+  { nodes, services }: Overview,
+  wanted: string | undefined,
+  server: string | undefined,
+): string[] {
   const balancer = nodes.find(({ container }) => container?.published);
   const published = balancer?.container?.published;
   if (!balancer || !published) return [];
@@ -93,45 +103,51 @@ function sampleRequests({ nodes, services }: Overview, wanted: string | undefine
     .filter(({ service }) => wanted === undefined || service === wanted)
     .flatMap(({ routes }) => {
       const [route] = routes[balancer.node] ?? [];
-      return route === undefined ? [] : (requestFor(route, published) ?? []);
+      return route === undefined ? [] : (requestFor(route, published, server) ?? []);
     });
 }
 
 /** Returns a command that sends a request to a route; undefined if it is internal or its port is not published. */
-export function requestFor(route: string, published: Published): string | undefined {
+export function requestFor(route: string, published: Published, server?: string): string | undefined {
   if (route === INTERNAL_ROUTE) return undefined;
+  const machine = reachableAt(published.bind, server);
   const port = tcpPortOf(route);
   if (port !== undefined) {
     const hostPort = published.tcp?.[port];
-    return hostPort === undefined ? undefined : `nc ${reachableAt(published.bind)} ${hostPort}`;
+    return hostPort === undefined ? undefined : `nc ${machine} ${hostPort}`;
   }
   const slash = route.indexOf('/');
   const host = slash < 0 ? route : route.slice(0, slash);
   const path = slash < 0 ? '' : route.slice(slash + 1);
-  return `curl ${host === '' ? '' : `-H "Host: ${host}" `}${url(published.bind, published.http)}${path}`;
+  return `curl ${host === '' ? '' : `-H "Host: ${host}" `}${url(machine, published.http)}${path}`;
 }
 
 /** Lists the host addresses of a balancer. */
-export function addressesText(published: Published): string {
+export function addressesText(published: Published, server?: string): string {
   const { bind, http, https, stats, tcp = {} } = published;
+  const machine = reachableAt(bind, server);
   const ports = Object.entries(tcp).map(
-    ([port, hostPort]) => `  tcp:${port} at ${hostAndPort(bind, hostPort)}`,
+    ([port, hostPort]) => `  tcp:${port} at ${urlHost(machine)}:${hostPort}`,
   );
-  const secure = https === undefined ? '' : `  https at ${hostAndPort(bind, https)}`;
-  return `${url(bind, http)}${secure}  stats page ${url(statsAddress(published), stats)}${ports.join('')}`;
+  const secure = https === undefined ? '' : `  https at ${urlHost(machine)}:${https}`;
+  const statsPage = url(reachableAt(statsAddress(published), server), stats);
+  return `${url(machine, http)}${secure}  stats page ${statsPage}${ports.join('')}`;
 }
 
-function url(bind: string, port: number): string {
-  return `http://${hostAndPort(bind, port)}/`;
+function url(machine: string, port: number): string {
+  return `http://${urlHost(machine)}:${port}/`;
 }
 
-function hostAndPort(bind: string, port: number): string {
-  const address = reachableAt(bind);
-  return address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`;
+function urlHost(machine: string): string {
+  return machine.includes(':') ? `[${machine}]` : machine;
 }
 
-/** The engine publishes on all addresses if `bind` is not an IP address. */
-function reachableAt(bind: string): string {
-  if (bind === '::') return '::1';
-  return bind === '0.0.0.0' || isIP(bind) === 0 ? '127.0.0.1' : bind;
+/**
+ * The engine publishes on all addresses if `bind` is not an IP address.
+ *
+ * @param server the name of a remote engine's host
+ */
+function reachableAt(bind: string, server: string | undefined): string {
+  if (bind === '::') return server ?? '::1';
+  return bind === '0.0.0.0' || isIP(bind) === 0 ? (server ?? '127.0.0.1') : bind;
 }

@@ -13,6 +13,7 @@ import { CliError } from '../../model/errors.ts';
 import { volumeSource } from '../../model/mounts.ts';
 import { balancerName } from '../../model/names.ts';
 import { withIpv6Network } from '../../model/networks.ts';
+import { serverName } from '../../model/server-name.ts';
 import { SERVICE_NAMES_LABEL, servesNames } from '../../model/service-names.ts';
 import { balancerVolumes, DEFAULT_BALANCER_IMAGE } from '../desired/balancers.ts';
 import { requireAddresses } from '../ports/address.ts';
@@ -33,7 +34,7 @@ export async function balancerSpecs(
 ): Promise<Spec[]> {
   const keys = app.cluster;
   const { 'balancer-image': image = DEFAULT_BALANCER_IMAGE, 'balancer-env': env = {} } = keys;
-  const defaults = /^(ssh|tcp):/.test(keys.host ?? '') ? SERVER_DEFAULTS : undefined;
+  const defaults = serverName(keys.host) === undefined ? undefined : SERVER_DEFAULTS;
   const routes = app.services.flatMap(({ spec }) => spec.routes ?? []);
   // Services that were added with `rollcall up` keep their published ports.
   const others = containers.flatMap(({ spec }) => (spec?.isFromFile ? [] : (spec?.routes ?? [])));

@@ -1,4 +1,5 @@
 import { CliError } from '../../model/errors.ts';
+import { serverName } from '../../model/server-name.ts';
 import { compileApp } from '../app/file/compile.ts';
 import { Project, type ProjectSession } from '../app/file/project.ts';
 import { localMountProblems } from '../app/read-app.ts';
@@ -12,7 +13,7 @@ export async function remainingProblems(
     const project = await Project.find(files, session);
     if (!project) return [];
     const { app, problems } = compileApp((await project.read()).document);
-    const isRemote = /^(ssh|tcp):/.test(app?.cluster.host ?? '');
+    const isRemote = serverName(app?.cluster.host) !== undefined;
     return project.describe(app && isRemote ? await localMountProblems(app, project) : problems);
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
