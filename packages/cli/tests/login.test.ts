@@ -1,12 +1,10 @@
-import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { readFile, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
-import { type Answer, buildExample, request, Stage, until } from '@rollcall/testkit';
+import { type Answer, buildExample, condaProgram, request, Stage, until } from '@rollcall/testkit';
 import Provider from 'oidc-provider';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { appImage, ClusterUnderTest, imageWith } from './cluster-under-test.ts';
@@ -17,25 +15,6 @@ const ECHO = `require('http').createServer((request, response) => response.end(J
 let stage: Stage;
 let cluster: ClusterUnderTest;
 let providerServer: Server;
-
-/** Debian has no oauth2-proxy, so it comes from conda-forge. */
-async function oauth2ProxyBinary(): Promise<Buffer> {
-  const prefix = join(await stage.folder(), 'env');
-  const install = [
-    'create',
-    '--yes',
-    '--no-deps',
-    '--prefix',
-    prefix,
-    '--channel',
-    'conda-forge',
-    'oauth2-proxy=7.15.1',
-  ];
-  await promisify(execFile)('micromamba', install).catch((cause) => {
-    throw new Error('This test installs oauth2-proxy with micromamba, which must be on the PATH.', { cause });
-  });
-  return await readFile(join(prefix, 'bin/oauth2-proxy'));
-}
 
 /** Starts an OpenID provider on this machine, at an address that containers reach too. @returns its issuer URL */
 async function startProvider(): Promise<string> {
@@ -71,7 +50,9 @@ beforeAll(async () => {
   stage = await Stage.open('cli-login');
   cluster = await ClusterUnderTest.open(stage);
   const [upstream, shop, issuer] = await Promise.all([
-    oauth2ProxyBinary().then((binary) => appImage(stage, 'oauth2-proxy', { 'oauth2-proxy': binary })),
+    condaProgram(stage, 'oauth2-proxy', '7.15.1').then((binary) =>
+      appImage(stage, 'oauth2-proxy', { 'oauth2-proxy': binary }),
+    ),
     imageWith(stage, 'shop', `ENV ROLLCALL_COMMAND="node -e \\"${ECHO}\\""`),
     startProvider(),
   ]);

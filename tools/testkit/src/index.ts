@@ -5,6 +5,7 @@ export { Cluster, type NodeOptions } from './cluster/cluster.ts';
 export { handlerOptions } from './cluster/handler-options.ts';
 export type { ServerStats } from './cluster/haproxy-texts.ts';
 export { ClusterNode, type NodeStatus } from './cluster/node.ts';
+export { condaProgram } from './conda.ts';
 export type { Attached, Health, TestContainer } from './container.ts';
 export { TestkitError, type TestkitErrorCode } from './errors.ts';
 export { buildExample, copyExample } from './examples.ts';

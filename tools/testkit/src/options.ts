@@ -22,6 +22,8 @@ export interface ContainerOptions {
   readonly readOnly?: boolean;
   /** Path -> mount options, such as `mode=1777,size=1m`. */
   readonly tmpfs?: Readonly<Record<string, string>>;
+  /** Paths of the engine's host, as `SOURCE:TARGET`. */
+  readonly binds?: readonly string[];
   /** `uid[:gid]` or a name that the image knows. */
   readonly user?: string;
   /** Written before the start. The engine refuses this together with `readOnly`. */
@@ -82,6 +84,7 @@ export function createOptions(
       PortBindings: Object.fromEntries(ports.map((port) => [port, [{ HostIp: '127.0.0.1', HostPort: '' }]])),
       ReadonlyRootfs: options.readOnly ?? false,
       Tmpfs: { ...options.tmpfs },
+      Binds: [...(options.binds ?? [])],
       Memory: options.memory ?? 0,
       CapAdd: [...(options.capAdd ?? [])],
       ...(options.privileged && PRIVILEGED),

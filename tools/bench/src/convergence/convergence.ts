@@ -1,10 +1,10 @@
 import { median, middleAndTail, spread } from '@rollcall/churn';
-import { type Followed, follow, haproxyDns, harmedIn, naive, nginxDns, rollcall } from '@rollcall/lab';
+import { type Followed, follow, harmedIn, naive, rollcall } from '@rollcall/lab';
 import { Attempts } from '../attempts.ts';
 import { type Findings, type Goal, goalWithReason, type Part } from '../result.ts';
 import { allowNeighbours } from './neighbours.ts';
 
-const WAYS = [rollcall, haproxyDns, nginxDns, naive];
+const WAYS = [rollcall, naive];
 const LOAD = { rate: 200, mix: { get: 2, 'get-fresh': 1 }, settleMs: 2_500 };
 const FULL = [
   { ...LOAD, nodes: 2, rounds: 3 },
@@ -19,12 +19,12 @@ interface Found {
   readonly followed: Followed;
 }
 
-/** How soon a balancer follows, beside others' ways. */
+/** How soon a balancer follows its nodes, compared with restarting HAProxy for each change. */
 export const convergence: Part = {
   name: 'convergence',
   about:
     'Nodes join, stop and are killed one at a time under load, over both keep-alive and new connections. ' +
-    "All setups use the same app, load and machine, and are measured from the client's side.",
+    "Both setups use the same app, load and machine, and are measured from the client's side.",
   run: async ({ quick, log }) => {
     const courses = quick ? QUICK : FULL;
     const attempts = new Attempts(log);

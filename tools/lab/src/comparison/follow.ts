@@ -43,7 +43,7 @@ export async function follow(way: Way, options: FollowOptions): Promise<Followed
   const { nodes, rounds, rate, mix, settleMs } = options;
   const cluster = await Cluster.open('comparison');
   try {
-    const balancer = await way.balancer(cluster, nodes + 5);
+    const balancer = await way.balancer(cluster);
     const probe = await AppProbe.open(cluster);
     const running = new Set<string>();
     const windows: Window[] = [];

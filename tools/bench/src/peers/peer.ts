@@ -1,0 +1,31 @@
+import type { ContainerOptions, Stage } from '@rollcall/testkit';
+
+/** The certificate and key that a peer's container has for HTTPS, in one file. */
+export const CERTIFICATE_FILE = '/etc/site.pem';
+
+/** The container of an installed peer, without its configuration. */
+export type Installation = Pick<ContainerOptions, 'image' | 'files'>;
+
+/** How a peer is started. */
+export type Setup = Pick<ContainerOptions, 'cmd' | 'files' | 'binds'>;
+
+/** Another reverse proxy, configured as its documentation recommends, and without an access log. */
+export interface Peer {
+  /** Includes the version. */
+  readonly name: string;
+  install(stage: Stage): Promise<Installation>;
+  /** Serves HTTP on port 80, and HTTPS with HTTP/2 on port 443, from port 80 of fixed hosts. */
+  fixed(hosts: readonly string[]): Setup;
+  /** Absent if the peer is not compared while nodes change. */
+  readonly discovery?: {
+    readonly method: string;
+    /** Serves HTTP on port 80, from port 3000 of the network's containers that are named `web`. */
+    setup(network: string): Setup;
+    /** For those containers. */
+    labels?(network: string): Record<string, string>;
+  };
+}
+
+export function containerOf(installation: Installation, setup: Setup): ContainerOptions {
+  return { ...installation, ...setup, files: { ...installation.files, ...setup.files }, user: '0' };
+}

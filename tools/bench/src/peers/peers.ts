@@ -1,0 +1,58 @@
+import { connectEngine } from '@rollcall/engine';
+import { WORKSPACE } from '@rollcall/lab';
+import { Stage } from '@rollcall/testkit';
+import { Attempts } from '../attempts.ts';
+import type { Part } from '../result.ts';
+import { caddy } from './caddy.ts';
+import { measureCosts } from './cost.ts';
+import { COMPARISONS, costGoals, costTables } from './cost-findings.ts';
+import { minimalHaproxy } from './haproxy.ts';
+import { lossTable } from './losses.ts';
+import { nginx } from './nginx.ts';
+import type { Installation, Peer } from './peer.ts';
+import { traefik } from './traefik.ts';
+
+const POSTS = { post: 2, 'post-fresh': 1 };
+const FULL = {
+  cost: { workloads: COMPARISONS, rounds: 3, seconds: 2 },
+  changes: { nodes: 2, rounds: 3, rate: 200, mix: POSTS, settleMs: 3_000 },
+};
+/** One workload for each load generator. */
+const QUICK = {
+  cost: { workloads: COMPARISONS.slice(0, 2), rounds: 1, seconds: 1 },
+  changes: { nodes: 1, rounds: 1, rate: 30, mix: POSTS, settleMs: 0 },
+};
+
+/** Rollcall and other reverse proxies, in one run. */
+export const peers: Part = {
+  name: 'peers',
+  about:
+    'Rollcall and other reverse proxies on one engine. Their configurations are in [tools/bench](../tools/bench/src/peers).',
+  run: async ({ quick, log }) => {
+    const { cost, changes } = quick ? QUICK : FULL;
+    const attempts = new Attempts(log);
+    const stage = await Stage.open('bench-peers');
+    try {
+      const installed = new Map<Peer, Installation>();
+      // The smoke test downloads no large programs.
+      const downloaded = quick ? [] : [traefik(await engineSocket()), caddy];
+      for (const peer of [minimalHaproxy, nginx, ...downloaded]) {
+        const installation = await attempts.measure(`the installation of ${peer.name}`, () =>
+          peer.install(stage),
+        );
+        if (installation) installed.set(peer, installation);
+      }
+      const costs = await measureCosts(installed, cost, attempts);
+      const tables = [...costTables(costs, cost), await lossTable(installed, changes, attempts)];
+      return { tables, plots: [], goals: costGoals(costs), missing: attempts.missing };
+    } finally {
+      await stage.close();
+    }
+  },
+};
+
+/** A remote engine is assumed to have the default socket. */
+async function engineSocket(): Promise<string> {
+  const { host } = await connectEngine({ workspace: WORKSPACE });
+  return /^unix:\/\/(.+)/.exec(host)?.[1] ?? '/var/run/docker.sock';
+}
