@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isMachineBusy } from '@rollcall/handler';
 import type { CheckResult } from './check.ts';
-import { isMachineBusy } from './machine.ts';
 import { afterCheck, nextCheckMs, type Readiness } from './readiness.ts';
 
 export interface AppWatchParts {

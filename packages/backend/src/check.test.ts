@@ -2,11 +2,14 @@ import { getEventListeners } from 'node:events';
 import { createServer as createHttpServer, type IncomingHttpHeaders, type RequestListener } from 'node:http';
 import { createServer as createHttp2Server } from 'node:http2';
 import { type AddressInfo, createServer, type Server } from 'node:net';
+import { isMachineBusy } from '@rollcall/handler';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { checkApp, checkNode } from './check.ts';
-import { isMachineBusy } from './machine.ts';
 
-vi.mock('./machine.ts', () => ({ isMachineBusy: vi.fn(() => false) }));
+vi.mock('@rollcall/handler', async (original) => ({
+  ...(await original()),
+  isMachineBusy: vi.fn(() => false),
+}));
 
 const servers: Server[] = [];
 const never = new AbortController().signal;

@@ -1,7 +1,6 @@
 import { connect } from 'node:net';
-import { http } from '@rollcall/handler';
+import { http, isMachineBusy } from '@rollcall/handler';
 import { type Check, endAfter } from '@rollcall/membership';
-import { isMachineBusy } from './machine.ts';
 import type { BackendConfig, StatusRange } from './variables.ts';
 
 export type CheckResult = { readonly passed: true } | FailedCheck;

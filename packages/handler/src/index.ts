@@ -1,6 +1,7 @@
 export { readConfig, readValue } from './config.ts';
 export { EXIT_BAD_CONFIGURATION, HandlerError, type HandlerErrorCode } from './errors.ts';
 export { http } from './http.ts';
+export { isMachineBusy } from './machine.ts';
 export { type OutOfMemory, outOfMemorySchema, outOfMemoryText } from './out-of-memory.ts';
 export { LIVE_SCANDIR, RUN, STATUS_FILE } from './paths.ts';
 export {

@@ -251,7 +251,7 @@ export class Balancer implements RunningRole {
     const isOut = this.#reconciler.state.registered.some(
       ({ name, mode }) => name === node && mode === 'maint',
     );
-    if (found.state === 'unreachable' && !isOut)
+    if ('why' in found && !isOut)
       this.#options.history.record({ node, what: 'unreachable', cause: found.why });
     void this.#reconcileNow();
   }

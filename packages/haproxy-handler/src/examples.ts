@@ -86,12 +86,14 @@ export const upFrom =
 export class TestReachability implements ReachabilityOfNodes {
   readonly unreachable = new Map<string, string>();
   readonly unknown = new Set<string>();
+  readonly hung = new Set<string>();
 
   follow(): void {}
 
   of(node: string): Reachability {
     const why = this.unreachable.get(node);
     if (why !== undefined) return { state: 'unreachable', why };
+    if (this.hung.has(node)) return { state: 'hung', why: 'has stopped sending heartbeats' };
     return { state: this.unknown.has(node) ? 'unknown' : 'reachable' };
   }
 }

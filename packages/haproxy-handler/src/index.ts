@@ -95,11 +95,13 @@ async function start(context: Context<BalancerConfig>): Promise<Balancer> {
   await history.load();
   const requests = new RequestStatistics();
   const responses = new NodeResponseCounter();
+  let connections: NodeConnections | undefined;
   await RequestSource.listen(
     paths.REQUESTS_SOCKET,
     (request) => {
       requests.add(request);
       responses.add(request);
+      connections?.requestEnded(request);
     },
     log,
   );
@@ -139,7 +141,10 @@ async function start(context: Context<BalancerConfig>): Promise<Balancer> {
     context,
     haproxy,
     lock,
-    connections: (onChange) => new NodeConnections({ onChange, log }),
+    connections: (onChange) => {
+      connections = new NodeConnections({ onChange, log });
+      return connections;
+    },
     reconciler: (own) =>
       new Reconciler({
         ...own,

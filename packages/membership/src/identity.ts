@@ -3,6 +3,7 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import { StringDecoder } from 'node:string_decoder';
 import { DETAILS_BYTES_MAX } from './details.ts';
 import { type Farewell, farewellAnswer, parseFarewell } from './farewell.ts';
+import { HEARTBEAT_SUBSCRIPTION, HeartbeatSender } from './heartbeat.ts';
 import { endAfter } from './time-limit.ts';
 
 /** One start of a node's container. */
@@ -19,8 +20,8 @@ const GREETING_BYTES_MAX = 200;
 const DETAILS = 'details\n';
 
 /**
- * Sends a node's identity to each client, and keeps the connection: it ends with the node. Who asks for them gets the
- * node's details.
+ * Sends a node's identity to each client, and keeps the connection: it closes with the node. A client can request the
+ * node's details, or subscribe to heartbeats.
  */
 export class IdentityServer {
   /** See `detailsOf`; empty where there are none. */
@@ -30,6 +31,7 @@ export class IdentityServer {
   /** Another node ends. Resolves when this one has told all others, or with false where it does not believe it. */
   onFarewell: ((farewell: Farewell, address: string) => Promise<boolean>) | undefined;
   readonly #server: Server;
+  readonly #heartbeats = new HeartbeatSender();
 
   private constructor(identity: Identity) {
     this.#server = createServer((socket) => {
@@ -50,6 +52,7 @@ export class IdentityServer {
 
   async #answer(socket: Socket, line: string): Promise<void> {
     const address = (socket.remoteAddress ?? '').replace(/^::ffff:/, '');
+    if (line === HEARTBEAT_SUBSCRIPTION) this.#heartbeats.add(socket);
     if (line === DETAILS) socket.write(`${await this.disclose(this.details, address)}\n`);
     const farewell = parseFarewell(line);
     if (!farewell) return;

@@ -450,3 +450,37 @@ describe('a service without nodes', () => {
     expect(routes()).toEqual({ 'shop.example.com/': 'shop' });
   });
 });
+
+describe('a hung node', () => {
+  const isMarked = () => haproxy.routeMap?.has('HUNG:web/s2');
+  beforeEach(async () => {
+    view = viewOf(backend('s1'), backend('s2'));
+    await reconciler.reconcile();
+    nodes.hung.add('s2');
+    await reconciler.reconcile();
+  });
+
+  it('is out of rotation until it recovers', async () => {
+    expect([modes(), isMarked()]).toEqual([['s1 ready', 's2 maint'], true]);
+    nodes.hung.clear();
+    await reconciler.reconcile();
+    expect([modes(), isMarked()]).toEqual([['s1 ready', 's2 ready'], false]);
+  });
+
+  it('returns when it is the last one', async () => {
+    view = viewOf(backend('s1', { state: 'draining' }), backend('s2'));
+    await reconciler.reconcile();
+    expect([modes(), isMarked()]).toEqual([['s1 maint', 's2 ready'], false]);
+  });
+
+  it('stays marked after its removal, for as long as requests wait there', async () => {
+    haproxy.change('s2', { inFlight: 1 });
+    view = viewOf(backend('s1'), backend('s2', { status: 'failed' }));
+    await reconciler.reconcile();
+    expect([eventNames().at(-1), isMarked()]).toEqual(['s2 gone', true]);
+    haproxy.change('s2', { inFlight: 0 });
+    await reconciler.reconcile();
+    await reconciler.reconcile();
+    expect([modes(), isMarked()]).toEqual([['s1 ready'], false]);
+  });
+});

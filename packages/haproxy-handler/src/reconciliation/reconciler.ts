@@ -21,7 +21,7 @@ import { backendFor, keyOf, type RegisteredServer } from '../server.ts';
 import type { RefusedNode, Self } from '../servers/candidates.ts';
 import { type Drains, drainsInForce } from '../servers/drains.ts';
 import type { ReachabilityOfNodes } from '../servers/node-connections.ts';
-import { isUpBy, onlyReachable } from '../servers/reachability.ts';
+import { hungEntries, isUpBy, onlyReachable } from '../servers/reachability.ts';
 import { registerServers } from '../servers/registered-servers.ts';
 import { type DesiredServer, planSteps, unexpectedSteps } from './plan.ts';
 import { withSmallestWeights } from './weights.ts';
@@ -248,7 +248,9 @@ export class Reconciler {
     routeMap: RouteMap | undefined,
   ): BalancerState {
     const { nodes, self, unavailable, inMaintenance } = this.#options;
+    const desired = onlyReachable(registered, nodes, current, this.#instances);
     const routing = routingOf({
+      hung: hungEntries(desired, nodes, current),
       servers: registered,
       away,
       isUp: isUpBy(nodes, current),
@@ -263,7 +265,7 @@ export class Reconciler {
     return {
       registered,
       refused,
-      desired: onlyReachable(registered, nodes, current, this.#instances),
+      desired,
       routing,
       away: withoutTaken(away, routing.routeMap),
       current,

@@ -32,6 +32,8 @@ export interface RoutingInput {
   readonly inMaintenance: ReadonlySet<string>;
   /** For `allow-from=cluster`. */
   readonly memberAddresses?: readonly string[];
+  /** The entries that mark hung servers. */
+  readonly hung?: readonly [string, string][];
 }
 
 /** A route that a service asks for and does not get. */
@@ -115,7 +117,7 @@ export function routingOf(input: RoutingInput): Routing {
   for (const own of granted.values()) own.sort();
   if (entries.some(([key]) => key.startsWith('*.'))) entries.push([WILDCARDS_KEY, 'wildcards']);
   const settings = settingsByBackend(input);
-  const { inMaintenance, memberAddresses = [] } = input;
+  const { inMaintenance, memberAddresses = [], hung = [] } = input;
   // Another container may already have the address of a drained node that is unreachable.
   const deploying = serversInDeploy(input.servers).filter(
     (server) => input.isUp(server) !== false || server.mode === 'ready',
@@ -123,7 +125,7 @@ export function routingOf(input: RoutingInput): Routing {
   const inDeploy = new Set(deploying.map(({ backend }) => backend));
   const extra = settingsEntries({ settings, routes, inMaintenance, inDeploy, memberAddresses });
   return {
-    routeMap: new Map([...entries, ...extra, ...deploying.map(releaseEntry)].sort(byKey)),
+    routeMap: new Map([...entries, ...extra, ...hung, ...deploying.map(releaseEntry)].sort(byKey)),
     granted: new Map([...granted].sort(byKey)),
     refused: refused.sort((a, b) => (`${a.service} ${a.route}` < `${b.service} ${b.route}` ? -1 : 1)),
     settings: new Map([...settings].map(([backend, each]) => [serviceOf(backend), each])),

@@ -47,10 +47,17 @@ const nodeAt = (port?: number) => listening(port, 'rollcall s1 b1\n');
 function connect(node: NodeAddress) {
   const seen: Reachability[] = [];
   const unproven = vi.fn();
+  const onHeartbeat = vi.fn();
   const onChange = (found: Reachability) => seen.push(found);
-  const connection = new NodeConnection(node, { onChange, onUnproven: unproven, unprovenAfterMs: 100 });
+  const connection = new NodeConnection(node, {
+    onChange,
+    onHeartbeat,
+    onAttempt: () => {},
+    onUnproven: unproven,
+    unprovenAfterMs: 100,
+  });
   ends.push(() => connection.close());
-  return { seen, unproven };
+  return { seen, unproven, connection, onHeartbeat };
 }
 
 const hasSeen = (seen: readonly Reachability[], ...expected: Reachability['state'][]) =>
@@ -63,6 +70,18 @@ test('a node whose app accepts connections is reachable', async () => {
   await hasSeen(seen, 'reachable');
   expect(unproven).not.toHaveBeenCalled();
 });
+
+test.each(['before', 'after'])(
+  'a node sends heartbeats if they are requested %s it is reached',
+  async (when) => {
+    const { port } = await listening();
+    const { port: identityPort } = await IdentityServer.listen(s1, 0);
+    const { seen, connection, onHeartbeat } = connect({ ...s1, port, identityPort });
+    if (when === 'after') await hasSeen(seen, 'reachable');
+    connection.subscribe();
+    await vi.waitFor(() => expect(onHeartbeat.mock.calls.length).toBeGreaterThan(1), patience);
+  },
+);
 
 test('a node is unreachable while another one is at its address, even if an app there accepts connections', async () => {
   const { port } = await listening();

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
-import { checkIdentity, endAfter, type Identity } from '@rollcall/membership';
+import { checkIdentity, endAfter, type Identity, subscribeToHeartbeats } from '@rollcall/membership';
 import { endpoint } from '../server.ts';
 
 /** The addresses of a node and its app. */
@@ -16,7 +16,7 @@ export interface NodeAddress extends Identity {
 /** Whether this balancer reaches a node; `why` not, to be read after the node's name. */
 export type Reachability =
   | { readonly state: 'unknown' | 'reachable' }
-  | { readonly state: 'unreachable'; readonly why: string };
+  | { readonly state: 'unreachable' | 'hung'; readonly why: string };
 
 /** How long a node that was never reached may take to answer ... */
 const FIRST_ANSWER_MS = 1_000;
@@ -33,6 +33,10 @@ const UNPROVEN_AFTER_MS = 3_000;
 
 export interface NodeConnectionOptions {
   readonly onChange: (reachability: Reachability) => void;
+  /** Called for each heartbeat, once `subscribe` was called. */
+  readonly onHeartbeat: () => void;
+  /** Called when an attempt to connect has finished, after which earlier heartbeats say nothing about the node. */
+  readonly onAttempt: () => void;
   /** Called when a node is accepted without proof of its identity. */
   readonly onUnproven: (why: string) => void;
   /** When to accept a node whose app accepts connections, but whose identity port does not, as behind a firewall. */
@@ -51,6 +55,7 @@ export class NodeConnection {
   #socket: Socket | undefined;
   /** The node has proven its identity. */
   #isProven = false;
+  #isSubscribed = false;
 
   constructor(node: NodeAddress, options: NodeConnectionOptions) {
     this.node = node;
@@ -60,6 +65,13 @@ export class NodeConnection {
 
   get reachability(): Reachability {
     return this.#reachability;
+  }
+
+  /** Subscribes to the node's heartbeats, on this connection and on later ones. */
+  subscribe(): void {
+    if (this.#isSubscribed) return;
+    this.#isSubscribed = true;
+    if (this.#socket) subscribeToHeartbeats(this.#socket, this.#options.onHeartbeat);
   }
 
   close(): void {
@@ -76,6 +88,7 @@ export class NodeConnection {
       const found = await this.#connect(performance.now() - startedAt >= unprovenAfterMs);
       if (signal.aborted) return;
       this.#update(found);
+      this.#options.onAttempt();
       if (this.#socket && found.state === 'reachable') {
         retryMs = RETRY_MIN_MS;
         await closed(this.#socket);
@@ -104,6 +117,7 @@ export class NodeConnection {
     if (check && 'connection' in check) {
       this.#socket = check.connection;
       this.#isProven = true;
+      if (this.#isSubscribed) subscribeToHeartbeats(this.#socket, this.#options.onHeartbeat);
     }
     if (this.#closing.signal.aborted) this.#socket?.destroy();
     if (refusal !== undefined) {

@@ -1,6 +1,9 @@
 import type { HaproxyState } from '../haproxy/state.ts';
 import { endpoint, keyOf, type RegisteredServer, type Server } from '../server.ts';
+import { mayServe } from './failed-nodes.ts';
 import type { ReachabilityOfNodes } from './node-connections.ts';
+
+const HUNG = 'HUNG:';
 
 /** Whether a server is up, by this balancer's connections and HAProxy's checks; undefined when neither knows. */
 export type IsUp = (server: Pick<Server, 'backend' | 'name'>) => boolean | undefined;
@@ -8,7 +11,8 @@ export type IsUp = (server: Pick<Server, 'backend' | 'name'>) => boolean | undef
 /** @param current undefined while HAProxy does not answer */
 export function isUpBy(nodes: ReachabilityOfNodes, current: HaproxyState | undefined): IsUp {
   return (server) => {
-    if (nodes.of(server.name)?.state === 'unreachable') return false;
+    const state = nodes.of(server.name)?.state;
+    if (state === 'unreachable' || state === 'hung') return false;
     const known = current?.servers.get(keyOf(server));
     // HAProxy does not check in maintenance.
     return known?.mode === 'ready' ? known.up : undefined;
@@ -17,7 +21,7 @@ export function isUpBy(nodes: ReachabilityOfNodes, current: HaproxyState | undef
 
 /**
  * The desired servers: only nodes that this balancer reaches get requests. A server that is already in rotation stays
- * there until its first check.
+ * there until its first check, and a hung one stays if its backend has no other.
  *
  * @param instances the instance of each node that HAProxy's server belongs to
  */
@@ -27,14 +31,37 @@ export function onlyReachable(
   current: HaproxyState | undefined,
   instances: ReadonlyMap<string, string>,
 ): readonly RegisteredServer[] {
+  const isUp = isUpBy(nodes, current);
+  const hasOther = ({ backend }: Server) =>
+    servers.some(
+      (other) =>
+        other.backend === backend && nodes.of(other.name)?.state === 'reachable' && mayServe(other, isUp),
+    );
   return servers.map((server) => {
     if (server.mode !== 'ready') return server;
     const found = nodes.of(server.name);
-    if (found?.state === 'reachable') return server;
-    if (found?.state === 'unreachable') return { ...server, mode: 'maint', cause: found.why };
+    if (found?.state === 'reachable' || (found?.state === 'hung' && !hasOther(server))) return server;
+    if (found && 'why' in found) return { ...server, mode: 'maint', cause: found.why };
     const known = current?.servers.get(keyOf(server));
     const isServing = known?.mode === 'ready' && endpoint(known) === endpoint(server);
     if (isServing && instances.get(server.name) === server.boot) return server;
     return { ...server, mode: 'maint', cause: 'has not been reached yet' };
   });
+}
+
+/**
+ * The route map's entries for the servers that are out of rotation because they hang; see hung-nodes.lua in the image. The
+ * entry of a node that was removed meanwhile stays until its last request has left and its server is deleted.
+ */
+export function hungEntries(
+  desired: readonly Server[],
+  nodes: ReachabilityOfNodes,
+  current: HaproxyState | undefined,
+): [string, string][] {
+  const hung = desired.filter(({ name, mode }) => mode === 'maint' && nodes.of(name)?.state === 'hung');
+  const removed = [...(current?.routeMap?.keys() ?? [])]
+    .filter((key) => key.startsWith(HUNG))
+    .map((key) => key.slice(HUNG.length))
+    .filter((key) => current?.servers.has(key) && !desired.some((server) => keyOf(server) === key));
+  return [...hung.map(keyOf), ...removed].map((key) => [`${HUNG}${key}`, 'on']);
 }

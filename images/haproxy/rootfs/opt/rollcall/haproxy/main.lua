@@ -10,6 +10,7 @@ config.max_response_bytes = tonumber(max_header_bytes) or config.max_response_by
 local balance = require('balance')
 local body_limit = require('body-limit')
 local change_response = require('responses')
+local hung_nodes = require('hung-nodes')
 local pages = require('pages')
 local releases = require('releases')
 local requests = require('requests')
@@ -24,6 +25,7 @@ core.register_action('read_backend_settings', { 'http-req' }, requests.read_back
 core.register_action('read_internal_settings', { 'http-req' }, requests.read_internal_settings)
 core.register_action('choose_release', { 'http-req' }, releases.choose)
 core.register_action('change_answer', { 'http-res' }, change_response)
+core.register_action('watch_node', { 'tcp-res' }, hung_nodes.watch)
 core.register_fetches('choose_server', balance.choose_server)
 core.register_filter('limit_body', body_limit.Filter, function(definition) return definition end)
 
