@@ -160,6 +160,7 @@ export class Balancer implements RunningRole {
       services: serviceStatuses(state, maintenance.services, configuration.appliesSettings),
       refused: state.refused,
       refusedClaims: state.routing.refused.map(({ nodes: _, ...refusal }) => refusal),
+      heartbeats: this.#connections.watched,
       reloads: configuration.file.reloads,
       runtimeChanges: changes,
       oldWorkers: state.current?.oldWorkers.length ?? 0,

@@ -56,6 +56,8 @@ export interface BalancerStatus {
   readonly refused: readonly RefusedNode[];
   /** Routes that services ask for and do not get. */
   readonly refusedClaims: readonly RefusedRoute[];
+  /** The nodes whose heartbeats are watched; absent at balancers of earlier releases. */
+  readonly heartbeats?: readonly string[];
   readonly reloads: Reloads;
   /** Changes that were made by HAProxy's runtime API. */
   readonly runtimeChanges: number;

@@ -57,6 +57,10 @@ export class Heartbeats {
     return this.#nodes.size === 0;
   }
 
+  get nodes(): string[] {
+    return [...this.#nodes.keys()].sort();
+  }
+
   isHung(name: string): boolean {
     return this.#nodes.get(name)?.isHung ?? false;
   }

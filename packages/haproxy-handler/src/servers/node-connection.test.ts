@@ -137,4 +137,6 @@ test('a node behind a firewall is accepted after a while, with a warning', async
   const { seen, unproven } = connect({ ...s1, port: app.port, identityPort: closed.port });
   await hasSeen(seen, 'reachable');
   expect(unproven).toHaveBeenCalledOnce();
+  // The balancer keeps trying.
+  await (await nodeAt(closed.port)).untilMet(1);
 });

@@ -95,8 +95,13 @@ export class NodeConnection {
         continue;
       }
       this.#socket?.destroy();
-      // From here on HAProxy's own check is enough.
-      if (found.state === 'reachable' && !this.#isProven) return;
+      if (found.state === 'reachable' && !this.#isProven) {
+        // HAProxy's own check is enough, but a node that was only slow should still get its heartbeats watched.
+        const socket = await this.#untilProven();
+        if (!socket) return;
+        await closed(socket);
+        continue;
+      }
       const ms = found.state === 'reachable' ? CONFIRM_EVERY_MS : retryMs;
       await pause(ms, undefined, { signal, ref: false }).catch(() => undefined);
       retryMs = Math.min(RETRY_MAX_MS, retryMs * 2);
@@ -114,12 +119,7 @@ export class NodeConnection {
       refusalAt({ address, port }, limitMs),
     ]);
     this.#socket = undefined;
-    if (check && 'connection' in check) {
-      this.#socket = check.connection;
-      this.#isProven = true;
-      if (this.#isSubscribed) subscribeToHeartbeats(this.#socket, this.#options.onHeartbeat);
-    }
-    if (this.#closing.signal.aborted) this.#socket?.destroy();
+    if (check && 'connection' in check) this.#keep(check.connection);
     if (refusal !== undefined) {
       const why = `does not accept connections at ${endpoint({ address, port })}: ${refusal}`;
       return { state: 'unreachable', why };
@@ -134,6 +134,30 @@ export class NodeConnection {
     }
     const why = check.isAnotherNode ? 'another node responds there' : check.problem;
     return { state: 'unreachable', why: `was not found at ${address}: ${why}` };
+  }
+
+  /** @returns undefined if the node has no identity server, or once this connection is closed */
+  async #untilProven(): Promise<Socket | undefined> {
+    const { address, identityPort: port } = this.node;
+    const { signal } = this.#closing;
+    while (port !== undefined) {
+      await pause(this.#options.unprovenAfterMs ?? UNPROVEN_AFTER_MS, undefined, {
+        signal,
+        ref: false,
+      }).catch(() => undefined);
+      if (signal.aborted) break;
+      const check = await checkIdentity(this.node, { address, port }, FIRST_ANSWER_MS);
+      if ('connection' in check) return this.#keep(check.connection);
+    }
+    return undefined;
+  }
+
+  #keep(socket: Socket): Socket {
+    this.#socket = socket;
+    this.#isProven = true;
+    if (this.#closing.signal.aborted) socket.destroy();
+    else if (this.#isSubscribed) subscribeToHeartbeats(socket, this.#options.onHeartbeat);
+    return socket;
   }
 
   #update(reachability: Reachability): void {

@@ -55,6 +55,11 @@ export class NodeConnections implements ReachabilityOfNodes {
     return found?.state === 'reachable' && this.#heartbeats.isHung(node) ? HUNG : found;
   }
 
+  /** The nodes whose heartbeats are watched, sorted. */
+  get watched(): readonly string[] {
+    return this.#heartbeats.nodes;
+  }
+
   /** Counts a response as a sign of life. A 5xx status may come from HAProxy itself. */
   requestEnded({ node, status, ms }: EndedRequest): void {
     if (status >= 100 && status < 500) this.#heartbeats.responded(node, performance.now() - ms);

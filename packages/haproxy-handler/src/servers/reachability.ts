@@ -1,6 +1,5 @@
 import type { HaproxyState } from '../haproxy/state.ts';
 import { endpoint, keyOf, type RegisteredServer, type Server } from '../server.ts';
-import { mayServe } from './failed-nodes.ts';
 import type { ReachabilityOfNodes } from './node-connections.ts';
 
 const HUNG = 'HUNG:';
@@ -35,7 +34,10 @@ export function onlyReachable(
   const hasOther = ({ backend }: Server) =>
     servers.some(
       (other) =>
-        other.backend === backend && nodes.of(other.name)?.state === 'reachable' && mayServe(other, isUp),
+        other.backend === backend &&
+        nodes.of(other.name)?.state === 'reachable' &&
+        other.mode === 'ready' &&
+        isUp(other) !== false,
     );
   return servers.map((server) => {
     if (server.mode !== 'ready') return server;
