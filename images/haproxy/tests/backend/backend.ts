@@ -62,9 +62,14 @@ export class Backend {
     });
   }
 
+  /** How many requests to `/hold` are completely received. */
+  held(): Promise<number> {
+    return this.#command('/held');
+  }
+
   /** Waits until this many requests to `/hold` are completely received. */
   async untilHeld(count: number): Promise<void> {
-    await until(`${count} requests held by ${this.name}`, () => this.#command<number>('/held'), {
+    await until(`${count} requests held by ${this.name}`, () => this.held(), {
       accept: (held) => held === count,
     });
   }
