@@ -17,6 +17,9 @@ const SMALL_HEAP = ['--max-semi-space-size=1', '--v8-pool-size=1'];
 /** The handler of a node with an app does so little that Node's compilers cost more than they save: 3 MB. */
 const HANDLER_BESIDE_APP = [NODE, ...SMALL_HEAP, '--no-opt', '--no-maglev', '--no-sparkplug', HANDLER_MAIN];
 
+/** A balancer's handler needs the compilers, because it counts every request. By default, V8 keeps the heap of a burst. */
+const HANDLER = [NODE, ...SMALL_HEAP, '--optimize-for-size', HANDLER_MAIN];
+
 /** For what ends after the drain. */
 const STOP_LIMIT: StopLimit = {
   secondsVariable: settings.stopSeconds.name,
@@ -50,7 +53,7 @@ const LOGS_STOP_MS = 60_000;
 export const nodeServices: readonly Service[] = [
   defineService({
     name: 'handler',
-    command: [NODE, HANDLER_MAIN],
+    command: HANDLER,
     isNodePart: true,
     readiness: { by: 'notification', fd: 3 },
     stop: drainingStop,
