@@ -5,8 +5,7 @@ import * as v from 'valibot';
  * a short text line otherwise.
  */
 
-const SHORT =
-  /^(?<client>\S+) (?<method>\S+) (?<path>.*): (?<status>-?\d+) from (?<service>\S*)\/(?<node>\S+) after (?<ms>-?\d+) ms, (?<bytes>\d+) bytes, \S+$/s;
+const SHORT = /^(\S+) (\S+) (.*): (-?\d+) from (\S*)\/(\S+) after (-?\d+) ms, (\d+) bytes, \S+$/s;
 
 const number = v.pipe(v.union([v.number(), v.string()]), v.transform(Number), v.integer());
 const Fields = v.object({
@@ -37,18 +36,39 @@ export interface EndedRequest {
 
 /** Reads a line in either form; undefined for one that was cut off. */
 export function parseRequestLine(line: string): EndedRequest | undefined {
-  const fields = line.startsWith('{') ? parseJson(line) : SHORT.exec(line)?.groups;
-  const parsed = v.safeParse(Fields, fields);
+  const request = line.startsWith('{') ? parseJson(line) : parseShort(line);
   // A connection that failed before it sent a request, for example in the TLS handshake, has status 0.
-  if (!parsed.success || parsed.output.status === 0) return undefined;
-  const { service: backend, node, ...rest } = parsed.output;
-  // HAProxy's own words begin so: `<NOSRV>`.
-  return { ...rest, backend, node: /^(<|loop$)/.test(node) ? '' : node.replace(/^loop:/, '') };
+  return request?.status === 0 ? undefined : request;
 }
 
-function parseJson(line: string): unknown {
+/** This runs for every request, and the pattern has already validated the fields. */
+function parseShort(line: string): EndedRequest | undefined {
+  const match = SHORT.exec(line);
+  if (!match) return undefined;
+  const [, client = '', method = '', path = '', status, backend = '', server = '', ms, bytes] = match;
+  const node = nodeOf(server);
+  return {
+    client,
+    backend,
+    node,
+    method,
+    path,
+    status: Number(status),
+    bytes: Number(bytes),
+    ms: Number(ms),
+  };
+}
+
+/** HAProxy writes `<NOSRV>` for no server, and `loop:NODE` for the second hop. */
+function nodeOf(server: string): string {
+  if (server.startsWith('<') || server === 'loop') return '';
+  return server.startsWith('loop:') ? server.slice('loop:'.length) : server;
+}
+
+function parseJson(line: string): EndedRequest | undefined {
   try {
-    return JSON.parse(line);
+    const { service: backend, node, ...rest } = v.parse(Fields, JSON.parse(line));
+    return { ...rest, backend, node: nodeOf(node) };
   } catch {
     return undefined;
   }
