@@ -8,20 +8,23 @@ function balance.choose_server(txn)
   local method = txn:get_var('txn.balance')
   local proxy = core.backends[txn:get_var('txn.backend')]
   local key = method == 'client' and txn.sf:src() or method == 'path' and txn.sf:path()
-  local ranked = {}
-  for name, server in pairs(proxy and proxy.servers or {}) do
-    -- Rendezvous hashing moves few keys when a server comes or goes.
-    local rank = key and txn.c:crc32(key .. ' ' .. name, 1) or -(server:get_cur_sess() + server:get_pend_conn())
-    table.insert(ranked, { name = name, server = server, rank = rank })
+  local servers, converters = proxy and proxy.servers or {}, txn.c
+  -- Reading a server's state costs far more than ranking it, so only the winner's is read.
+  local down = {}
+  while true do
+    local best_name, best_server, best_rank
+    for name, server in pairs(servers) do
+      if not down[name] then
+        -- Rendezvous hashing moves few keys when a server comes or goes.
+        local rank = key and converters:crc32(key .. ' ' .. name, 1) or -(server:get_cur_sess() + server:get_pend_conn())
+        if not best_name or rank > best_rank or rank == best_rank and name < best_name then
+          best_name, best_server, best_rank = name, server, rank
+        end
+      end
+    end
+    if not best_name or balance.is_up(best_server) then return best_name or '' end
+    down[best_name] = true
   end
-  table.sort(ranked, function(one, other)
-    if one.rank ~= other.rank then return one.rank > other.rank end
-    return one.name < other.name
-  end)
-  for _, each in ipairs(ranked) do
-    if balance.is_up(each.server) then return each.name end
-  end
-  return ''
 end
 
 local turns = {}

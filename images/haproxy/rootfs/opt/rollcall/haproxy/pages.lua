@@ -15,11 +15,21 @@ local TEXTS = {
   maintenance = { 'Maintenance', 'This service is down for maintenance and will be back shortly.' },
 }
 
-local function read_custom(name)
+local function read_file(name)
   local file = io.open(config.pages_directory .. name .. '.html')
   local text = file and file:read('a')
   if file then file:close() end
   return text and #text <= PAGE_BYTES_MAX and text or nil
+end
+
+-- Reading a file blocks the thread, so each page is read at most once per second.
+local cached, cached_at = {}, 0
+
+local function read_custom(name)
+  local now = core.now().sec
+  if now ~= cached_at then cached, cached_at = {}, now end
+  if cached[name] == nil then cached[name] = read_file(name) or false end
+  return cached[name]
 end
 
 -- Returns the page for a status or for 'maintenance': SERVICE/NAME.html, else NAME.html, else the built-in one.
