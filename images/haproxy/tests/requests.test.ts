@@ -130,6 +130,38 @@ describe("an app gets its client's address", () => {
   });
 });
 
+describe('connections to an app', () => {
+  interface Connection {
+    readonly node: string;
+    readonly port: number;
+    readonly requests: number;
+  }
+  beforeAll(() => Promise.all(nodes.map((node) => node.keepIdle(600_000))));
+
+  async function send(client: KeptConnection, method: string, query = ''): Promise<Connection> {
+    client.write(`${method} /connection${query} HTTP/1.1\r\nHost: ha\r\nContent-Length: 0\r\n\r\n`);
+    return JSON.parse(/\{.*\}$/s.exec(await client.read(/\}$/))?.[0] ?? '');
+  }
+  const sendFirst = async (method: string) =>
+    (await ha.get('/connection', { method, headers: { connection: 'close' } })).json<Connection>();
+
+  it("are reused for a client's first request only if it can be retried", async () => {
+    await until('a reused connection', async () => {
+      const connections = await Promise.all(Array.from({ length: 9 }, () => sendFirst('GET')));
+      return connections.some(({ requests }) => requests > 1);
+    });
+    for (let round = 0; round < 9; round += 1) expect((await sendFirst('POST')).requests).toBe(1);
+  });
+
+  it.each(['GET', 'POST'])('stay with the client that NTLM authenticates by %s', async (method) => {
+    const client = await KeptConnection.open(ha.url);
+    const { node, port, requests } = await send(client, method, '?ntlm');
+    for (let round = 0; round < 6; round += 1) await sendFirst('GET');
+    expect(await send(client, method)).toEqual({ node, port, requests: requests + 1 });
+    client.end();
+  });
+});
+
 describe('an app that closes the connection without an answer', () => {
   const broken = async () => (await Promise.all(nodes.map((node) => node.broken()))).reduce((a, b) => a + b);
 

@@ -136,6 +136,23 @@ it('changes the path, the host and headers, also with quotes and umlauts', async
   expect(seen(await ask('/apis')).url).toBe('/apis');
 });
 
+it("applies common settings by HAProxy's own rules, with the same results", async () => {
+  const policy = "default-src 'self'; img-src a+b?c=100%&d";
+  await changeTo(
+    `allow-from=0.0.0.0/1,128.0.0.0/1\nmax-body=10B\nsticky=off\nresponse-header=-Server\nresponse-header=Content-Security-Policy: ${policy}`,
+    isAt('/', {}, ({ headers }) => headers['content-security-policy'] === policy),
+    200,
+  );
+  expect(await ha.runtime('show map /usr/local/etc/haproxy/routes.map')).toContain('shop=NATIVE');
+  const { headers } = await ask('/');
+  expect([headers.server, headers['set-cookie']]).toEqual([undefined, ['session=1']]);
+  expect((await ask('/', { method: 'POST', body: 'x'.repeat(10) })).status).toBe(200);
+  expect(await ask('/', { method: 'POST', body: 'x'.repeat(11) })).toMatchObject({
+    status: 413,
+    headers: { 'content-security-policy': policy },
+  });
+});
+
 it('limits bodies, times and how often a client asks', async () => {
   const big = { method: 'POST', body: 'x'.repeat(1_500_000) };
   await changeTo(

@@ -30,6 +30,7 @@ export default defineHandler({
         if (answer && isYes(answer)) return answer;
       }
     };
+    const requestCounts = new WeakMap();
     const commands = {
       '/announce': async ({ searchParams }) => await announce(tags(searchParams.get('state'))),
       // As a real node: without the tags, a balancer ends the drain after 10 s.
@@ -59,6 +60,12 @@ export default defineHandler({
       }
       // The query's parameters become headers of the answer.
       for (const [name, value] of url.searchParams) if (url.pathname === '/') response.setHeader(name, value);
+      const { socket } = request;
+      requestCounts.set(socket, (requestCounts.get(socket) ?? 0) + 1);
+      if (url.pathname === '/connection' && url.searchParams.has('ntlm')) {
+        response.statusCode = 401;
+        response.setHeader('www-authenticate', 'NTLM challenge');
+      }
       if (url.pathname === '/hold') begun += 1;
       response.on('close', () => {
         if (url.pathname === '/hold') begun -= 1;
@@ -68,6 +75,8 @@ export default defineHandler({
       const answer = (value) => response.end(JSON.stringify(value ?? null));
       const command = commands[url.pathname];
       if (command) answer(await command(url));
+      else if (url.pathname === '/connection')
+        answer({ node: node.name, port: socket.remotePort, requests: requestCounts.get(socket) });
       else if (url.pathname === '/hold') held.push(() => answer({ node: node.name, bytes }));
       else answer({ node: node.name, headers: request.headers });
     });

@@ -20,6 +20,7 @@ import {
   SERVER_STATE_FILE,
 } from '../paths.ts';
 import { HTTPS_PORT, STATS_PORT, WEB_PORT } from '../ports.ts';
+import { NATIVE_REMOVED_HEADERS, NATIVE_SET_HEADERS } from '../routes/native-settings.ts';
 import { endpoint, isTcp, type Server, serviceOf, WEB } from '../server.ts';
 import { bufferSizes, DEFAULT_MAX_HEADER_KB } from './buffers.ts';
 import { serverWords } from './server-words.ts';
@@ -56,6 +57,8 @@ export interface ConfigurationValues {
   readonly maxHeaderKb?: number;
   /** The port for public HTTP. Default 80. */
   readonly webPort?: number;
+  /** Whether the limit of open files leaves room for the pipes that splicing needs. Default true. */
+  readonly splice?: boolean;
 }
 
 /** What stays the same while a balancer runs. */
@@ -110,6 +113,8 @@ interface TemplateValues
   readonly passesTls: boolean;
   readonly accessLog: boolean;
   readonly accessLogQueries: boolean;
+  readonly nativeSetHeaders: readonly { readonly name: string }[];
+  readonly nativeRemovedHeaders: readonly { readonly name: string }[];
   readonly handlerSocket: string;
   readonly requestsSocket: string;
   readonly routesFile: string;
@@ -230,6 +235,7 @@ function templateValues(
     ipv6: true,
     proxyProtocol: false,
     sticky: true,
+    splice: true,
     webPort: WEB_PORT,
     ...rest,
     ...backendValues(WEB, backends.get(WEB) ?? []),
@@ -252,6 +258,8 @@ function templateValues(
     ...bufferSizes(maxHeaderKb),
     accessLog: accessLog !== 'off',
     accessLogQueries: accessLog === 'queries',
+    nativeSetHeaders: NATIVE_SET_HEADERS.map((name) => ({ name })),
+    nativeRemovedHeaders: NATIVE_REMOVED_HEADERS.map((name) => ({ name })),
     handlerSocket: HANDLER_SOCKET,
     requestsSocket: REQUESTS_SOCKET,
     certificateList: CERTIFICATE_LIST,

@@ -1,6 +1,6 @@
 import { settings } from '@rollcall/handler';
 import type { Log } from '@rollcall/membership';
-import { canListenOnIpv6 } from '../haproxy/start-problems.ts';
+import { canListenOnIpv6, canSplice } from '../haproxy/start-problems.ts';
 import { PUBLIC_WEB_PORT } from '../ports.ts';
 import { servesNames } from '../routes/service-names.ts';
 import type { BalancerConfig } from '../variables.ts';
@@ -31,6 +31,7 @@ export async function configurationSettings(
     // HAProxy's limit also holds when it stops for good.
     hardStopSeconds: hardStopSeconds === 0 ? 0 : Math.max(hardStopSeconds, drainSeconds),
     ipv6: await canListenOnIpv6(),
+    splice: await canSplice(),
     trustedProxies,
     proxyProtocol: proxyProtocol === 'on',
     sticky: sticky === 'on',

@@ -2,12 +2,25 @@ import { readFile } from 'node:fs/promises';
 import { createServer, type ListenOptions, type Server } from 'node:net';
 import { BalancerError } from '../errors.ts';
 
+const LIMITS_FILE = '/proc/self/limits';
+
 /** HAProxy's minimum for the built-in template: two for each of a hundred connections, and its own. */
 const OPEN_FILES_MIN = 256;
 
+/** The built-in template's pipes take 512, which a smaller limit needs for connections. */
+const OPEN_FILES_FOR_SPLICING = 4_096;
+
+async function openFilesLimit(limits: string): Promise<number> {
+  return Number(/^Max open files +\S+ +(\d+)/m.exec(await readFile(limits, 'utf8'))?.[1] ?? Infinity);
+}
+
+export async function canSplice(): Promise<boolean> {
+  return (await openFilesLimit(LIMITS_FILE)) >= OPEN_FILES_FOR_SPLICING;
+}
+
 /** The error when the container's limit of open files is too low for HAProxy; undefined when it is high enough. */
-export async function openFilesProblem(limits = '/proc/self/limits'): Promise<BalancerError | undefined> {
-  const hard = Number(/^Max open files +\S+ +(\d+)/m.exec(await readFile(limits, 'utf8'))?.[1] ?? Infinity);
+export async function openFilesProblem(limits = LIMITS_FILE): Promise<BalancerError | undefined> {
+  const hard = await openFilesLimit(limits);
   if (hard >= OPEN_FILES_MIN) return undefined;
   const what = `HAProxy needs ${OPEN_FILES_MIN} open files, but this container's limit is ${hard}`;
   return new BalancerError('OPEN_FILES_LIMIT', what);

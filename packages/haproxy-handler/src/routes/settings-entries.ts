@@ -15,6 +15,7 @@ import {
 } from '@rollcall/service-settings';
 import { settingsKey } from '../haproxy/state.ts';
 import { isTcp, serviceOf } from '../server.ts';
+import { nativeEntries } from './native-settings.ts';
 
 export interface SettingsInput {
   /** By backend. */
@@ -43,14 +44,16 @@ export function settingsEntries({
       return { service: backend, routes: own, isGuarded: hasGuard({ settings: shown, isClosed }) };
     });
   const checked = servicesNextToGuards(services);
-  const perService = [...settings].flatMap(([backend, { encoded }]): Entry[] => {
-    const parts = [
+  const perService = [...settings].flatMap(([backend, parsed]): Entry[] => {
+    const states = [
       inMaintenance.has(serviceOf(backend)) ? 'maintenance=on' : '',
       checked.has(backend) ? 'check-path=on' : '',
       inDeploy.has(backend) ? 'in-deploy=on' : '',
-      encoded,
-    ].filter((part) => part !== '');
-    return parts.length > 0 ? [[settingsKey(backend), parts.join('&')]] : [];
+    ].filter((state) => state !== '');
+    const text = [...states, parsed.encoded].filter((part) => part !== '').join('&');
+    if (text === '') return [];
+    const native = states.length === 0 && !isTcp(backend) ? nativeEntries(backend, parsed) : [];
+    return [[settingsKey(backend), text], ...native];
   });
   const allowsMembers = [...settings.values()].some(({ values }) =>
     values.get('allow-from')?.[0]?.split(',').includes(CLUSTER_MEMBERS),

@@ -1,7 +1,7 @@
 import { BlockList, isIP } from 'node:net';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { parseNetworks, withoutHostBits } from './networks.ts';
+import { hexPrefixes, parseNetworks, withoutHostBits } from './networks.ts';
 
 it.each([
   ['192.168.1.7/24', '192.168.1.0/24'],
@@ -24,4 +24,15 @@ it('a range keeps its addresses when its host bits are cleared', () => {
     }),
     { seed: 5 },
   );
+});
+
+it.each([
+  ['0.0.0.0/0', ['8:']],
+  ['192.0.2.7', ['8:C0000207']],
+  ['172.20.1.1/12', ['8:AC1']],
+  ['100.64.0.0/10', ['8:644', '8:645', '8:646', '8:647']],
+  ['fc00::/7', ['32:FC', '32:FD']],
+  ['::1', [`32:${'0'.repeat(31)}1`]],
+])('%s has the hex prefixes %j', (network, expected) => {
+  expect(hexPrefixes(network)).toEqual(expected);
 });

@@ -21,3 +21,21 @@ export function withoutHostBits(network: string): string {
   const family = isIP(address) === 4 ? ipaddr.IPv4 : ipaddr.IPv6;
   return `${family.networkAddressFromCIDR(network)}/${Number(bits)}`;
 }
+
+/**
+ * Returns prefixes that match exactly the addresses of a network, if an address is written as its number of hex digits, a
+ * colon and those digits. For example, 10.0.0.0/7 is `8:0A` and `8:0B`.
+ */
+export function hexPrefixes(network: string): string[] {
+  const [address = '', length] = withoutHostBits(network).split('/');
+  const hex = Buffer.from(ipaddr.parse(address).toByteArray()).toString('hex');
+  const bits = Number(length ?? hex.length * 4);
+  const whole = Math.floor(bits / 4);
+  const start = `${hex.length}:${hex.slice(0, whole)}`.toUpperCase();
+  if (bits % 4 === 0) return [start];
+  const first = Number.parseInt(hex.charAt(whole), 16);
+  return Array.from(
+    { length: 16 >> (bits % 4) },
+    (_, index) => start + (first + index).toString(16).toUpperCase(),
+  );
+}
