@@ -60,9 +60,9 @@ export class NodeConnections implements ReachabilityOfNodes {
     return this.#heartbeats.nodes;
   }
 
-  /** Counts a response as a sign of life. A 5xx status may come from HAProxy itself. */
+  /** Counts a response as a sign of life. An error status may come from HAProxy, such as 400 when the client gives up. */
   requestEnded({ node, status, ms }: EndedRequest): void {
-    if (status >= 100 && status < 500) this.#heartbeats.responded(node, performance.now() - ms);
+    if (status >= 100 && status < 400) this.#heartbeats.responded(node, performance.now() - ms);
   }
 
   close(): void {
