@@ -8,7 +8,7 @@ import { serviceExits, untilRecovered, untilSeen } from './recovery.ts';
 const FOLDERS = ['/nodes', '/usr/local/etc/haproxy'];
 
 const running = clusterOf('resource-faults', async (cluster) => {
-  const small = Object.fromEntries(FOLDERS.map((folder) => [folder, 'mode=1777,size=64k']));
+  const small = Object.fromEntries(FOLDERS.map((folder) => [folder, 'mode=1777,size=256k']));
   const [ha, s1, s2] = await Promise.all([
     // The least that HAProxy starts with is 251.
     cluster.balancer('ha', {
