@@ -8,8 +8,8 @@ import { CERTIFICATE_FILE, containerOf, type Installation, type Peer } from './p
 
 export const ROLLCALL = 'Rollcall';
 
-const HOST = 'rollcall.localhost';
-const HOST_WITH_SETTINGS = 'settings.localhost';
+const HOST = 'rollcall.internal';
+const HOST_WITH_SETTINGS = 'settings.internal';
 const SETTINGS = 'allow-from=0.0.0.0/0\nmax-body=10MB\nresponse-header=X-Frame-Options: DENY';
 const APP = nginxWith('sendfile on; server { listen 80; root /srv; }');
 const APP_FILES = { '/srv/small': 'x'.repeat(100), '/srv/large': Buffer.alloc(MIB) };
