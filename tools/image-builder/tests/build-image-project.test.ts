@@ -157,10 +157,11 @@ test('the error for a missing parent has the command that builds it', async () =
 });
 
 test("a build's steps are reported while it runs", async () => {
-  const { folder } = await imageProject(scratch);
+  // BuildKit may report a quick step only once it is complete, and dockerode omits those.
+  const { folder } = await imageProject('FROM rollcall/debian:trixie\nCOPY rootfs/ /\nRUN sleep 3\n');
   const steps: string[] = [];
   await buildImageProject(engine, folder, { progress: (line) => steps.push(line) });
-  expect(steps).toContainEqual(expect.stringContaining('COPY rootfs/ /'));
+  expect(steps).toContainEqual(expect.stringContaining('RUN sleep 3'));
 });
 
 test('Node can import a module in the image', async () => {
