@@ -1,4 +1,5 @@
-import { get } from 'node:http';
+import { once } from 'node:events';
+import { get, type IncomingMessage } from 'node:http';
 import { connect as connectByHttp2 } from 'node:http2';
 import { AMPLE_TIME, type Balancer, Cluster, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -11,6 +12,9 @@ let ha: Balancer;
 const GRPC = `const { createServer } = require('node:http2');
 createServer().on('stream', (stream, headers) => {
   if (headers[':path'] === '/health') return stream.respond({ ':status': 200 }, { endStream: true });
+  if (headers[':path'] === '/open') {
+    return stream.on('error', () => {}).respond({ ':status': 200, port: stream.session.socket.remotePort });
+  }
   stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true });
   stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }));
   stream.on('data', (chunk) => stream.write(chunk)).on('end', () => stream.end());
@@ -69,6 +73,18 @@ it.each(['grpc.localhost', 'limited.localhost'])('gRPC reaches %s with its trail
     });
   const answer = await until('the call', call, { accept: ({ status }) => status !== undefined });
   expect(answer).toEqual({ text: 'first second', status: '0' });
+});
+
+it('two clients do not share a connection to an HTTP/2 app, so neither can block the other', async () => {
+  const open = async () => {
+    const request = get(`${ha.url}/open`, { agent: false, headers: { host: 'grpc.localhost' } });
+    const [response] = (await once(request, 'response')) as [IncomingMessage];
+    return response;
+  };
+  const responses = [await open(), await open()];
+  for (const response of responses) response.destroy();
+  expect(responses.map(({ statusCode }) => statusCode)).toEqual([200, 200]);
+  expect(new Set(responses.map(({ headers }) => headers['port'])).size).toBe(2);
 });
 
 it('server-sent events go on while another service comes, for which HAProxy reloads', async () => {

@@ -82,10 +82,11 @@ export interface Configuration {
  * - `pool-purge-delay`: idle connections end long before the app's own limit (Node: 5 s), so that no request meets an
  *   app that is just closing one. Measured: 64 idle connections are gone after 1.2 s.
  * - `pool-conn-name`: a request that is sent a second time gets a connection of its own, where the template sets that
- *   variable. `default-server` does not pass this word on (3.0.11).
+ *   variable. `default-server` does not pass this word on (3.0.11). For HTTP/2 the name includes the client's port, because a
+ *   client that stops reading would block the others on a shared connection.
  */
 const SERVERS = `{{#each servers}}
-server {{name}} {{place}} check inter 1s fastinter 500ms downinter 500ms rise 1 fall 3 observe layer4 error-limit 10 on-error mark-down pool-purge-delay 200ms{{#if cookie}} pool-conn-name var(txn.closed){{/if}} weight {{weight}}{{#if cookie}} cookie {{name}}{{/if}}{{#if h2c}} proto h2{{/if}}{{#if https}} ssl verify none{{/if}}{{#if maint}} disabled{{/if}}
+server {{name}} {{place}} check inter 1s fastinter 500ms downinter 500ms rise 1 fall 3 observe layer4 error-limit 10 on-error mark-down pool-purge-delay 200ms{{#if cookie}} pool-conn-name {{#if h2c}}src_port,concat(-,txn.closed){{else}}var(txn.closed){{/if}}{{/if}} weight {{weight}}{{#if cookie}} cookie {{name}}{{/if}}{{#if h2c}} proto h2{{/if}}{{#if https}} ssl verify none{{/if}}{{#if maint}} disabled{{/if}}
 {{/each}}
 `;
 
