@@ -35,7 +35,7 @@ const options = {
   ),
   ...group('Rollout options', {
     ...rolloutOptions,
-    'at-a-time': batchSize({ defaultText: 'all, or with an IMAGE 1 and then a third of the rest' }),
+    'at-a-time': batchSize({ defaultText: 'all, or as in `rollcall up` with an IMAGE; 1 with stop-first' }),
     'renew-anon-volumes': renewAnonVolumes,
   }),
   'dry-run': dryRun,

@@ -129,7 +129,7 @@ export const readyTimeout = integer({
 
 /** The options that control how nodes are replaced. */
 export const rolloutOptions = {
-  'at-a-time': batchSize({ defaultText: '1 and then a third of the rest' }),
+  'at-a-time': batchSize({ defaultText: 'a canary, then a third of the rest; 1 with stop-first' }),
   order: single({
     description: 'start-first starts a new node before the old one stops; stop-first does the reverse',
     placeholder: 'ORDER',
