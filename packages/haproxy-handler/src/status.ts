@@ -56,7 +56,7 @@ export interface BalancerStatus {
   readonly refused: readonly RefusedNode[];
   /** Routes that services ask for and do not get. */
   readonly refusedClaims: readonly RefusedRoute[];
-  /** The nodes whose heartbeats are watched; absent at balancers of earlier releases. */
+  /** The nodes whose heartbeats are watched; absent at balancers of earlier versions. */
   readonly heartbeats?: readonly string[];
   readonly reloads: Reloads;
   /** Changes that were made by HAProxy's runtime API. */

@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 
 /*
  * Heartbeats on an identity connection. The client subscribes once and then only reads, because unacknowledged data would
- * suspend its TCP keepalive. Nodes of earlier releases ignore the subscription.
+ * suspend its TCP keepalive. Nodes of earlier versions ignore the subscription.
  */
 
 export const HEARTBEAT_INTERVAL_MS = 300;

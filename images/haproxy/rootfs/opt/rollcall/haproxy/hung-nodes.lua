@@ -8,13 +8,15 @@ local CHECK_INTERVAL_MS = 1000
 -- Counts in txn.hung_checks how many checks in a row have found the server hung. At two, a rule closes the connection.
 -- HAProxy calls the action again after the interval, and as soon as the server responds or closes.
 function hung_nodes.watch(txn)
-  local is_waiting = txn.res:input() == 0 and txn.res:may_recv()
+  -- A request moves only once, because it may be what makes its node hang.
+  local is_waiting = not txn:get_var('txn.moved') and txn.res:input() == 0 and txn.res:may_recv()
   -- Closing an HTTP/2 connection would also abort the other requests on it.
   local is_hung = is_waiting
     and routes.exact('HUNG:' .. txn.sf:be_name() .. '/' .. txn.sf:srv_name())
     and txn.f:bc_http_major() == 1
   local checks = is_hung and (txn:get_var('txn.hung_checks') or 0) + 1 or 0
   txn:set_var('txn.hung_checks', checks)
+  if checks >= 2 then txn:set_var('txn.moved', true) end
   if not is_waiting or checks >= 2 then return act.CONTINUE end
   act.wake_time(CHECK_INTERVAL_MS)
   return act.YIELD
