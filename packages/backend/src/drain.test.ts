@@ -95,6 +95,19 @@ describe('a drain', () => {
     expect(warnings).toMatchObject([{ cut: [{ node: 'hb', inFlight: 'unknown' }] }]);
   });
 
+  it('doubles the timeout, up to 8 s, until a slow balancer can answer within it', async () => {
+    const timeouts: string[] = [];
+    const ask: AskBalancers = async (question, _, { timeoutMs, onAnswer }) => {
+      timeouts.push(`${question} ${timeoutMs}`);
+      if (timeoutMs < 5_000) return;
+      onAnswer('ha', question === 'drain' ? { applied: true, inFlight: 1 } : { idle: true, inFlight: 0 });
+    };
+    const { drain, warnings } = drainOf(['ha'], ask);
+    await drain.run(budget());
+    expect(timeouts).toEqual(['drain 1000', 'drain 2000', 'drain 4000', 'drain 8000', 'idle 8000']);
+    expect(warnings).toEqual([]);
+  });
+
   it('waits until the balancers are known', async () => {
     const { ask, questions } = balancers(() => 'yes');
     const { drain, warnings } = drainOf(undefined, ask);

@@ -48,6 +48,12 @@ export interface DrainStatus {
  */
 const ANSWER_LIMIT_MS: Record<Question, number> = { drain: 1_000, idle: 2_000 };
 
+/**
+ * Serf discards an answer that arrives after its query's timeout, so a fixed timeout would never hear an overloaded
+ * balancer. The timeout doubles with each query that a balancer misses, up to this value.
+ */
+const MAX_ANSWER_LIMIT_MS = 8_000;
+
 /** The last refresh takes a few ms; without an agent, a node without a balancer would wait for its whole budget. */
 const REFRESH_LIMIT_MS = 2_000;
 
@@ -63,6 +69,8 @@ export class Drain {
   readonly #parts: DrainParts;
   readonly #startedAt = steadyNow();
   readonly #over = new AbortController();
+  /** How many queries each balancer has missed. */
+  readonly #misses = new Map<string, number>();
   #budget: DrainBudget | undefined;
   #isRefreshing = false;
   /** Undefined until the balancers are known. */
@@ -144,9 +152,11 @@ export class Drain {
     this.#progress = this.#progress && asked(this.#progress, question, nodes);
     const { signal } = this.#over;
     const unanswered = new Set(nodes);
+    const misses = Math.max(...nodes.map((node) => this.#misses.get(node) ?? 0));
+    const limitMs = Math.min(ANSWER_LIMIT_MS[question] * 2 ** misses, MAX_ANSWER_LIMIT_MS);
     try {
       await this.#parts.ask(question, nodes, {
-        timeoutMs: Math.max(1, Math.min(ANSWER_LIMIT_MS[question], Math.ceil(deadline - steadyNow()))),
+        timeoutMs: Math.max(1, Math.min(limitMs, Math.ceil(deadline - steadyNow()))),
         signal,
         onAnswer: (node, answer) => {
           unanswered.delete(node);
@@ -155,6 +165,7 @@ export class Drain {
         onRefusal: (balancer, reason) =>
           this.#parts.log.warn({ balancer, question, reason }, 'a balancer could not respond; retrying'),
       });
+      for (const node of unanswered) this.#misses.set(node, (this.#misses.get(node) ?? 0) + 1);
     } catch (error) {
       if (!signal.aborted)
         this.#parts.log.warn({ err: error, question, balancers: nodes }, 'cannot query the balancers');
