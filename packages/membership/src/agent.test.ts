@@ -12,10 +12,20 @@ afterEach(async () => {
 
 const silent = { debug() {}, info() {}, warn() {}, error() {} };
 
-/** An agent that answers a join of `10.0.0.1` at once, and of any other address when `answer` is called. */
-async function open() {
+/**
+ * An agent that answers a join of `10.0.0.1` at once, and of any other address when `answer` is called.
+ *
+ * @param tagErrors its errors for the first changes of tags
+ */
+async function open(tagErrors: string[] = []) {
   const slowJoin = defer<() => void>();
+  const tagChanges: unknown[] = [];
   const server = await FakeAgent.listen(({ command, seq, body }, connection) => {
+    if (command === 'tags') {
+      tagChanges.push(body);
+      connection.reply(seq, undefined, tagErrors.shift());
+      return;
+    }
     const reply = () => connection.reply(seq, command === 'join' ? { Num: 1 } : undefined);
     if (command !== 'join' || (body as { Existing: string[] }).Existing.includes('10.0.0.1')) reply();
     else slowJoin.resolve(reply);
@@ -30,7 +40,7 @@ async function open() {
   });
   [fake, agent] = [server, client];
   await connected.promise;
-  return { fake: server, agent: client, answer: async () => (await slowJoin.promise)() };
+  return { fake: server, agent: client, tagChanges, answer: async () => (await slowJoin.promise)() };
 }
 
 test('slow commands do not wait for each other, and their connections are used again', async () => {
@@ -43,6 +53,14 @@ test('slow commands do not wait for each other, and their connections are used a
   await slow;
   await Promise.all([agent.join(['10.0.0.1']), agent.join(['10.0.0.1'])]);
   expect(fake.connections).toBe(connections);
+});
+
+test('tags are broadcast again if the agent has dropped their broadcast, but not if it rejects them', async () => {
+  const { agent, tagChanges } = await open(['timeout waiting for update broadcast', '', 'exceeds limit']);
+  const change = { Tags: { state: 'draining' }, DeleteTags: ['port'] };
+  await agent.tags(change.Tags, change.DeleteTags);
+  await expect(agent.tags(change.Tags, change.DeleteTags)).rejects.toMatchObject({ code: 'RPC_REFUSED' });
+  expect(tagChanges).toEqual([change, { Tags: {}, DeleteTags: [] }, change]);
 });
 
 test('a connection that has ended is not used again', async () => {

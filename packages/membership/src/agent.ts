@@ -1,3 +1,4 @@
+import { isMembershipError } from './errors.ts';
 import type { Log } from './log.ts';
 import { ReconnectingClient } from './reconnecting-client.ts';
 import { type RpcOptions, SerfClient } from './serf-client.ts';
@@ -20,6 +21,12 @@ export interface AgentOptions {
 
 /** Connections that are kept for the next slow commands: setting tags, and joining two balancers, is the usual load. */
 const MAX_IDLE = 2;
+
+/**
+ * The agent's error after 5 s if it has set its tags, but dropped their broadcast for another of the same size
+ * (hashicorp/memberlist#263). Some members would then miss the change until the next full sync, up to 30 s later.
+ */
+const BROADCAST_TIMEOUT = 'timeout waiting for update broadcast';
 
 /**
  * Log lines that report a change 1-3 s before the agent's member events, which it delays and merges. The intents to
@@ -90,9 +97,15 @@ export class Agent {
     if (!signal.aborted) await client.query(query, onRecord);
   }
 
-  /** Resolves when the tags have been gossiped: after 100-300 ms, 5 s at most. */
-  tags(tags: Readonly<Record<string, string>>, deleted: readonly string[]): Promise<void> {
-    return this.#runSlow((client) => client.tags(tags, deleted));
+  /** Resolves when the tags have been gossiped, usually after 100-300 ms. */
+  async tags(tags: Readonly<Record<string, string>>, deleted: readonly string[]): Promise<void> {
+    try {
+      await this.#runSlow((client) => client.tags(tags, deleted));
+    } catch (error) {
+      if (!isMembershipError(error, 'RPC_REFUSED') || !error.message.includes(BROADCAST_TIMEOUT)) throw error;
+      // An empty change broadcasts the agent's current tags, so it cannot undo a later change.
+      await this.#runSlow((client) => client.tags({}, []));
+    }
   }
 
   /** Resolves with the number of addresses that it could exchange states with. */
