@@ -18,3 +18,15 @@ test.each(hosts)('a port that listens on %s is reached, one that does not is not
   expect(await isReachable(`${written}:1`)).toBe(false);
   await new Promise((resolve) => server.close(resolve));
 });
+
+test('a port is reached although this process stalls for longer than the timeout', async () => {
+  const server = createServer((socket) => socket.on('error', () => {}));
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  const { port } = server.address() as { port: number };
+  const reached = isReachable(`127.0.0.1:${port}`);
+  // The socket starts connecting on the next tick.
+  await new Promise((resolve) => process.nextTick(resolve));
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 600);
+  expect(await reached).toBe(true);
+  await new Promise((resolve) => server.close(resolve));
+});

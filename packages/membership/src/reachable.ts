@@ -1,6 +1,7 @@
 import { createConnection } from 'node:net';
 import { DEFAULT_GOSSIP_PORT } from './agent-config.ts';
 import { parseEndpoint } from './endpoint.ts';
+import { endAfter } from './time-limit.ts';
 
 const LIMIT_MS = 500;
 
@@ -16,11 +17,12 @@ export const isReachable: IsReachable = (address) => {
   if (!endpoint) return Promise.resolve(false);
   const socket = createConnection(endpoint);
   return new Promise((resolve) => {
+    const timer = endAfter(LIMIT_MS, socket);
     const settle = (reachable: boolean) => {
+      clearTimeout(timer);
       socket.destroy();
       resolve(reachable);
     };
-    socket.setTimeout(LIMIT_MS, () => settle(false));
     socket.on('error', () => settle(false));
     socket.once('connect', () => settle(true));
   });
