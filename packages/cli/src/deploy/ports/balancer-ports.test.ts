@@ -170,6 +170,12 @@ describe('the ports of the first balancer', () => {
         stats: 1936,
       });
     });
+    it.each(['/', '/api', 'tcp:5432', '10.0.0.1'])(
+      'stay on loopback for the route %s, which has no host',
+      (route) => {
+        expect(firstBalancerPorts(https, [route], []).bind).toBe('127.0.0.1');
+      },
+    );
     it('are the given ones, and stay', () => {
       const given = { ...https, bind: '10.0.0.1', http: 8000, 'https-port': 8443 };
       const chosen = { bind: '10.0.0.1', http: 8000, https: 8443, stats: 1936, statsBind: '127.0.0.1' };

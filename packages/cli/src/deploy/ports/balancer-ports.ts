@@ -46,7 +46,7 @@ export function firstBalancerPorts(
   const { http, stats, publish = first ? [] : tcpPortsOf(routes) } = options;
   const https = httpsPort(options, before);
   const isNew = https !== undefined && before?.https === undefined;
-  const isPublic = isNew && allRoutes.some((route) => isPublicHost(hostOf(route) ?? ''));
+  const isPublic = isNew && allRoutes.flatMap((route) => hostOf(route) ?? []).some(isPublicHost);
   const bind = options.bind ?? (isPublic ? EVERYWHERE : undefined);
   // The stats page is not for clients, so it does not follow --bind.
   const statsBind =
