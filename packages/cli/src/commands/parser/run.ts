@@ -5,7 +5,7 @@ import type { Host } from '../../host.ts';
 import { cleanUpImages } from '../../images/retention/clean-up.ts';
 import { CliError } from '../../model/errors.ts';
 import { TerminalProgress } from '../../output/terminal-progress.ts';
-import { type Command, commandName } from './command.ts';
+import { commandName } from './command.ts';
 import type { ParsedCommand } from './parse.ts';
 
 /**
@@ -22,9 +22,9 @@ const SETTLE_MS = 10_000;
  */
 export async function runCommand({ command, values }: ParsedCommand, host: Host): Promise<void> {
   const progress = new TerminalProgress(host.stderr);
-  if (!command.locks) {
+  if (!command.locks || isDryRun(values)) {
     const running = command.run(values, { ...host, progress, lock: async () => undefined });
-    await untilInterrupted(running, host.signal, command);
+    await untilInterrupted(running, host.signal, () => new CliError('INTERRUPTED', ''));
     return;
   }
   const lost = new AbortController();
@@ -39,7 +39,7 @@ export async function runCommand({ command, values }: ParsedCommand, host: Host)
   };
   const running = command.run(values, { ...host, progress, signal, lock: takeLock });
   try {
-    await untilInterrupted(running, signal, command);
+    await untilInterrupted(running, signal, interruptedChange);
   } finally {
     const settled = running.catch(() => undefined);
     await Promise.race([settled, sleep(SETTLE_MS, undefined, { ref: false })]);
@@ -55,19 +55,21 @@ export async function runCommand({ command, values }: ParsedCommand, host: Host)
 async function untilInterrupted(
   running: Promise<void>,
   signal: AbortSignal,
-  command: Command,
+  interruption: () => CliError,
 ): Promise<void> {
   await new Promise<void>((resolve, reject) => {
     running.then(resolve, reject);
-    const interrupted = () =>
-      reject(signal.reason instanceof CliError ? signal.reason : interruption(command));
+    const interrupted = () => reject(signal.reason instanceof CliError ? signal.reason : interruption());
     if (signal.aborted) interrupted();
     else signal.addEventListener('abort', interrupted, { once: true });
   });
 }
 
-function interruption({ locks }: Command): CliError {
-  if (!locks) return new CliError('INTERRUPTED', '');
+function isDryRun(values: object): boolean {
+  return 'dry-run' in values && values['dry-run'] === true;
+}
+
+function interruptedChange(): CliError {
   return new CliError('INTERRUPTED', 'interrupted; running containers are left as they are', {
     advice: 'Check the cluster with `rollcall ps`. Run the same command again to resume.',
   });
