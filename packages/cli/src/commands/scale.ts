@@ -1,5 +1,6 @@
 import { findTemplate, requireBalancer, requireCluster } from '../cluster/lookup.ts';
 import { counted } from '../model/counted.ts';
+import { MAX_NODES } from '../model/defaults.ts';
 import { currentPrefix } from '../model/nodes.ts';
 import { DEFAULT_SERVICE } from '../model/service-variables.ts';
 import { openCluster } from './open-cluster.ts';
@@ -16,7 +17,7 @@ export const scale = defineCommand({
       'environment and volumes.',
   ],
   options: {
-    nodes: required(integer({ description: 'Number of nodes', min: 0, max: 500 })),
+    nodes: required(integer({ description: 'Number of nodes', min: 0, max: MAX_NODES })),
     service: serviceName({ description: 'Service to scale', fallback: DEFAULT_SERVICE }),
     'ready-limit': readyTimeout,
     ...clusterOptions,

@@ -12,6 +12,7 @@ import { applyAsRelease } from '../deploy/releases/apply.ts';
 import { isDatabase, readStorage } from '../deploy/volumes/stateful.ts';
 import { nodeImage } from '../images/wrap/node-image.ts';
 import { counted } from '../model/counted.ts';
+import { MAX_NODES } from '../model/defaults.ts';
 import { CliError } from '../model/errors.ts';
 import { serviceFlag } from '../model/flags.ts';
 import { serviceNodes } from '../model/nodes.ts';
@@ -56,7 +57,7 @@ export const up = defineCommand({
         description: 'Number of nodes',
         defaultText: `${DEFAULT_NODES.count}, or 1 for a TCP service with a volume`,
         min: 0,
-        max: 500,
+        max: MAX_NODES,
       }),
       route: routes,
       set: settings,

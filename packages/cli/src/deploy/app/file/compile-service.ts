@@ -2,6 +2,7 @@
 import { posix } from 'node:path';
 import * as v from 'valibot';
 import type { Environment } from '../../../model/container.ts';
+import { MAX_NODES } from '../../../model/defaults.ts';
 import { CliError } from '../../../model/errors.ts';
 import { SECRETS_DIRECTORY } from '../../../model/mounts.ts';
 import type { RunSettings } from '../../../model/run-settings.ts';
@@ -169,11 +170,11 @@ function nodeService(base: AppService, keys: NodeKeys, own: ServiceExtension, re
     spec: {
       ...base.spec,
       env,
-      // In Compose, a parallelism of 0 means all at once, which is the default here.
       extras: {
         ...base.spec.extras,
         ...(order && { updateOrder: order }),
-        ...(parallelism && { updateParallelism: parallelism }),
+        // In Compose, 0 means all at once.
+        ...(parallelism !== undefined && { updateParallelism: parallelism || MAX_NODES }),
       },
       ...(routes.length > 0 && { routes }),
       ...(beforeDeploy.length > 0 && { beforeDeploy }),

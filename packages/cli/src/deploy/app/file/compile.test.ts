@@ -29,6 +29,14 @@ it('rejects different builds of one image', () => {
 });
 
 describe('a service with x-rollcall', () => {
+  it.each([
+    [2, 2],
+    [0, 500],
+  ])('with a parallelism of %i replaces up to %i nodes at a time', (parallelism, updateParallelism) => {
+    const service = serviceOf(web({ deploy: { update_config: { parallelism } } }));
+    expect(service?.spec).toMatchObject({ extras: { updateParallelism } });
+  });
+
   it('becomes nodes', () => {
     const keys = {
       environment: { A: 'a', FROM_SHELL: null },

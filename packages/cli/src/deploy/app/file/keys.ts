@@ -1,5 +1,6 @@
 /** The Compose keys that Rollcall honors, in the normalized form that `docker compose config` prints. */
 import * as v from 'valibot';
+import { MAX_NODES } from '../../../model/defaults.ts';
 import { ORDERS } from '../../../model/order.ts';
 import { CONDITIONS } from '../../compose/definition.ts';
 import {
@@ -18,7 +19,7 @@ import {
 } from './values.ts';
 
 const textsByName = v.record(v.string(), text);
-const replicas = integer(0, 500);
+const replicas = integer(0, MAX_NODES);
 const ulimit = integer(-1, Number.MAX_SAFE_INTEGER);
 
 const volume = mapping({
@@ -147,7 +148,7 @@ export const nodeKeys = mapping({
     ...deploy,
     update_config: mapping({
       order: v.picklist(ORDERS),
-      parallelism: integer(0, 500),
+      parallelism: replicas,
       failure_action: only(['rollback'], 'is not supported: a failed deploy is always rolled back'),
       monitor: rejected('use --watch'),
     }),
