@@ -1,16 +1,26 @@
+import { setTimeout as pause } from 'node:timers/promises';
+import { builtInTemplate } from '@rollcall/haproxy-handler';
 import { AMPLE_TIME, type Balancer, Cluster, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { balancerStatus, workerOf } from './backend/balancing.ts';
+import { KeptConnection } from './backend/kept-connection.ts';
 
 let cluster: Cluster;
 let ha: Balancer;
 let ha2: Balancer;
 const PAGES = '/etc/rollcall/pages';
+const SECOND_HOP = 'bind abns@rollcall-second-hop accept-proxy\n';
+/** Keeps a request between its two hops until its body is complete. */
+const PAUSING_TEMPLATE = builtInTemplate.text.replace(
+  SECOND_HOP,
+  `${SECOND_HOP}  http-request wait-for-body time 5m\n`,
+);
 
 beforeAll(async () => {
   cluster = await Cluster.open('only-node', AMPLE_TIME);
   const files = {
     [`${PAGES}/shop/maintenance.html`]: '<h1>The shop is closed</h1>\n',
+    '/etc/rollcall/haproxy.cfg.hbs': PAUSING_TEMPLATE,
   };
   ha = await cluster.balancer('ha', { files, env: { ROLLCALL_WAIT_SECONDS: '90' } });
   const own = { [`${PAGES}/503.html`]: '<h1>Später</h1>\n<p>Wir sind "gleich" zurück</p>\n' };
@@ -30,18 +40,32 @@ it('requests wait while the only node of a service is replaced', async () => {
     while (!isOver) {
       const { status } = await ha.get('/', { limitMs: 120_000 });
       statuses.set(status, (statuses.get(status) ?? 0) + 1);
+      await pause(50);
     }
   });
   await nodeNamed('s1')?.container.stop();
   await until('the service without nodes', async () =>
     (await balancerStatus(ha)).services.some(({ isAway }) => isAway),
   );
-  await start('s2');
+  await start('s2', { ROLLCALL_SET: 'compression=on' });
   await until('the new node', async () => (await ha.stats()).some(({ server }) => server === 's2'));
   await ha.get('/', { limitMs: 120_000 });
   isOver = true;
   await Promise.all(clients);
   expect([...statuses.keys()]).toEqual([200]);
+});
+
+it('a request waits if the only node leaves between its two hops', async () => {
+  const client = await KeptConnection.open(ha.url);
+  client.write('POST / HTTP/1.1\r\nHost: ha\r\nContent-Length: 2\r\n\r\n1');
+  await until('the request at the second hop', async () =>
+    (await ha.runtime('show sess')).includes('fe=second-hop'),
+  );
+  await nodeNamed('s2')?.container.stop();
+  client.write('2');
+  await start('s3', { ROLLCALL_SET: 'compression=on' });
+  expect(await client.read(/\r\n\r\n/)).toMatch(/^HTTP\/1\.1 200 /);
+  client.end();
 });
 
 it('a service in maintenance answers with its page at all balancers, also with one that comes later', async () => {
@@ -72,7 +96,7 @@ it('a service in maintenance answers with its page at all balancers, also with o
 });
 
 it('without any node for long, people get a page of their own', async () => {
-  await nodeNamed('s2')?.container.stop();
+  await nodeNamed('s3')?.container.stop();
   const answer = await until('the page', () => ha2.get(), {
     accept: ({ status }) => status === 503,
   });

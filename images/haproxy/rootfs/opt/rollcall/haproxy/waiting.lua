@@ -51,6 +51,10 @@ function waiting.for_server(txn, backend)
   while wait(seconds, has_server) and is_held(backend) and core.now().sec < deadline do
     seconds = 1
   end
+  if has_server() then return end
+  -- Skips the optional second hop, where the request would wait again. The one for max-body is a guard, so it stays.
+  txn:unset_var('txn.compress')
+  txn:unset_var('txn.retry')
 end
 
 return waiting
