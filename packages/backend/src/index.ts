@@ -1,5 +1,5 @@
 export { type BackendType, backendRole } from './backend-role.ts';
 export type { CheckResult, Probe } from './check.ts';
 export type { BackendStatus } from './status.ts';
-export { backendVariables, NO_PORT } from './variables.ts';
+export { backendVariables, NO_PORT, type StatusRange } from './variables.ts';
 export type { WorkerStatus } from './worker.ts';
