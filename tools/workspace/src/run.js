@@ -9,11 +9,11 @@ import { fileURLToPath } from 'node:url';
 import { run } from './child.js';
 import { canInstallEngineOn, engineProblem } from './engine-check.js';
 import { isInstalled, isNodeNewEnough } from './preconditions.js';
+import { readSummary } from './summary.js';
 
 const workspace = fileURLToPath(new URL('../../..', import.meta.url));
 /** Written by the reporter `Summary`, printed at the end of `npm test`. */
 const summary = join(workspace, '.rollcall', 'test-summary');
-const NOTHING_RAN = '0 passed, 1 failed';
 const programs = join(workspace, 'node_modules', '.bin');
 const nx = join(programs, 'nx');
 const vitest = join(programs, 'vitest');
@@ -45,17 +45,34 @@ async function start() {
 async function test() {
   await rm(summary, { force: true });
   await install();
-  // Packages are packed with their declarations. A type error is printed, and the tests still run. The compiler uses
-  // one core and the image builds mostly wait, so the two run at the same time.
-  const typing = run(tsc, ['--build'], { cwd: workspace, env });
-  const withEngine = await build().finally(() => typing);
-  const typed = await typing;
-  const exitCode =
-    typed > 128 ? typed : await run(vitest, ['run', ...options], { cwd: workspace, env: withEngine });
-  if (exitCode > 128) throw new Stopped('The tests were interrupted.', exitCode);
-  process.stdout.write(
-    await readFile(summary, 'utf8').catch(() => `The tests did not finish: see above.\n${NOTHING_RAN}\n`),
+  // The image builds mostly wait, so the work that needs no image runs alongside them.
+  const steps = /** @type {const} */ ([compileAndTestUnits(), build()]);
+  await Promise.allSettled(steps);
+  const [unitExitCode, withEngine] = await Promise.all(steps);
+  const exitCode = await testStep(
+    vitest,
+    ['run', ...(isFullTest ? ['--project=!unit'] : options)],
+    withEngine,
   );
+  console.log(await readSummary(summary, testRuns));
+  return unitExitCode || exitCode;
+}
+
+/** @returns the exit code of the unit tests, which run here only as part of a full test */
+async function compileAndTestUnits() {
+  // Packages are packed with their declarations. A type error is printed, and the tests still run.
+  await testStep(tsc, ['--build'], env);
+  return isFullTest ? await testStep(vitest, ['run', '--project=unit'], env) : 0;
+}
+
+/**
+ * @param {string} command
+ * @param {readonly string[]} args
+ * @param {NodeJS.ProcessEnv} env
+ */
+async function testStep(command, args, env) {
+  const exitCode = await run(command, args, { cwd: workspace, env });
+  if (exitCode > 128) throw new Stopped('The tests were interrupted.', exitCode);
   return exitCode;
 }
 
@@ -115,6 +132,8 @@ async function step(what, command, args) {
 }
 
 const [name = '', ...options] = process.argv.slice(2);
+const isFullTest = options.length === 0;
+const testRuns = isFullTest ? 2 : 1;
 const tools = Object.fromEntries(['churn', 'lab', 'bench', 'upgrade'].map((name) => [name, tool(name)]));
 const commands = { start, test, ...tools };
 try {
@@ -123,6 +142,6 @@ try {
   const { message, exitCode = 1, code = undefined } = /** @type {Stopped & { code?: string }} */ (error);
   console.error(error instanceof Stopped || code ? message : error);
   const interrupted = exitCode > 128;
-  if (name === 'test' && !interrupted) console.log(NOTHING_RAN);
+  if (name === 'test' && !interrupted) console.log(await readSummary(summary, testRuns));
   process.exitCode = exitCode;
 }

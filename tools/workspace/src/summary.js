@@ -1,11 +1,10 @@
-import { mkdir, writeFile } from 'node:fs/promises';
+import { appendFile, mkdir, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { failureText } from './failure-text.js';
 
-/**
- * A vitest reporter that writes the end of `npm test`: a few lines for each failure, then the number of tests. Errors
- * outside of tests count as failed.
- */
+/** @typedef {{ failures: string[], passed: number, skipped: number }} Result */
+
+/** A vitest reporter that appends the result of its run to a file. Errors outside of tests count as failed. */
 export class Summary {
   /** @param {string} file */
   constructor(file) {
@@ -24,11 +23,29 @@ export class Summary {
     ];
     /** @param {string} state */
     const count = (state) => tests.filter((test) => test.result().state === state).length;
-    const skipped = count('skipped');
-    const counts = `${count('passed')} passed, ${failures.length} failed${skipped ? `, ${skipped} skipped` : ''}`;
+    /** @type {Result} */
+    const result = { failures, passed: count('passed'), skipped: count('skipped') };
     await mkdir(dirname(this.file), { recursive: true });
-    await writeFile(this.file, `${[...failures, counts].join('\n')}\n`);
+    await appendFile(this.file, `${JSON.stringify(result)}\n`);
   }
+}
+
+/**
+ * Returns the end of `npm test`: a few lines for each failure, then the number of tests.
+ *
+ * @param {string} file
+ * @param {number} runs how many runs should have written their result; if one has not, that is a failure
+ */
+export async function readSummary(file, runs) {
+  const lines = (await readFile(file, 'utf8').catch(() => '')).split('\n').filter(Boolean);
+  /** @type {Result[]} */
+  const results = lines.map((line) => JSON.parse(line));
+  const failures = results.flatMap((result) => result.failures);
+  if (results.length < runs) failures.push('The tests did not finish: see above.');
+  /** @param {'passed' | 'skipped'} state */
+  const count = (state) => results.reduce((sum, result) => sum + result[state], 0);
+  const skipped = count('skipped') > 0 ? `, ${count('skipped')} skipped` : '';
+  return [...failures, `${count('passed')} passed, ${failures.length} failed${skipped}`].join('\n');
 }
 
 /**
