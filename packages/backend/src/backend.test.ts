@@ -85,6 +85,8 @@ const hasSent = (...expected: string[]) =>
 const budget = () => ({ signal: new AbortController().signal, deadline: steadyNow() + 60_000 });
 
 beforeEach(async () => {
+  // A stalled process would exceed the timeout of a check.
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
   sent = [];
   problems = [];
   status = 200;
@@ -99,6 +101,7 @@ beforeEach(async () => {
 afterEach(async () => {
   await backend.close();
   await new Promise((resolve) => app.close(resolve));
+  vi.useRealTimers();
 });
 
 it('announces the node when its app is ready, to the balancers directly', async () => {
@@ -140,7 +143,10 @@ it('drains until no balancer has a request in flight, and stays drained', async 
   await hasSent('ready', 'spread to ha');
   sent = [];
   await backend.drain(budget());
-  await vi.waitFor(() => expect(sent.sort()).toEqual(['drain?', 'draining', 'idle?', 'spread to ha']));
+  await vi.waitFor(
+    () => expect(sent.sort()).toEqual(['drain?', 'draining', 'idle?', 'spread to ha']),
+    60_000,
+  );
   status = 503;
   backend.refresh();
   await vi.waitFor(() => expect(backend.status().app.ready).toBe(false), { timeout: 60_000 });

@@ -3,7 +3,7 @@ import { createServer as createHttpServer, type IncomingHttpHeaders, type Reques
 import { createServer as createHttp2Server } from 'node:http2';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { isMachineBusy } from '@rollcall/handler';
-import { afterEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { checkApp, checkNode } from './check.ts';
 
 vi.mock('@rollcall/handler', async (original) => ({
@@ -29,6 +29,8 @@ async function closeAll(): Promise<void> {
   await Promise.all(servers.splice(0).map((server) => new Promise((resolve) => server.close(resolve))));
 }
 
+// A stalled process would exceed the timeout of a check.
+beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] }));
 afterEach(async () => {
   vi.useRealTimers();
   vi.mocked(isMachineBusy).mockReturnValue(false);
@@ -66,7 +68,6 @@ describe('an HTTP check', () => {
   ])('fails when an app does not answer within %d ms on a %s machine', async (ms, _, isBusy) => {
     vi.mocked(isMachineBusy).mockReturnValue(isBusy);
     const port = await app(() => undefined);
-    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
     const result = vi.fn();
     const checked = checkApp(home, port, never).then(result);
     vi.advanceTimersByTime(ms - 1);
@@ -139,7 +140,7 @@ describe('a TCP check', () => {
     const { signal } = new AbortController();
     const port = await listening(createServer((socket) => socket.resume()));
     for (const each of [port, UNUSED_PORT]) await checkApp({ by: 'tcp' }, each, signal);
-    await vi.waitFor(() => expect(getEventListeners(signal, 'abort')).toEqual([]));
+    await vi.waitFor(() => expect(getEventListeners(signal, 'abort')).toEqual([]), 60_000);
   });
 
   it('passes when a connection is accepted', async () => {

@@ -246,6 +246,16 @@ it('the node has a problem while HAProxy does not answer, and none afterwards', 
 
 describe('when it stops', () => {
   const budget = () => ({ signal: AbortSignal.timeout(60_000), deadline: steadyNow() + 60_000 });
+  /** Lets the budget expire when the balancer has counted the requests in flight and counts them again. */
+  async function drainUntilTimeout(): Promise<void> {
+    const countStreams = vi.spyOn(haproxy, 'countStreams');
+    const timeout = new AbortController();
+    void role.drain({ ...budget(), signal: timeout.signal });
+    await vi.waitUntil(() => countStreams.mock.calls.length > 1, 60_000);
+    expect(services.signal).not.toHaveBeenCalled();
+    timeout.abort();
+    await vi.waitFor(() => expect(services.signal).toHaveBeenCalledWith('haproxy', 'SIGTERM'), 60_000);
+  }
   it('lets HAProxy complete the requests in flight, and the node stays healthy', async () => {
     await role.drain(budget());
     expect(services.down).toHaveBeenCalledWith('haproxy');
@@ -291,7 +301,9 @@ describe('when it stops', () => {
     expect(haproxy.reloads).toBe(0);
   });
   it('no longer polls HAProxy', async () => {
-    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    await end();
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval'] });
+    await start(viewOf(backend('s1'), backend('s2')));
     // HAProxy is read often while first requests are expected.
     await role.reconcile();
     await role.drain(budget());
@@ -314,15 +326,13 @@ describe('when it stops', () => {
   it('counts requests that wait for a server as in flight', async () => {
     services.down.mockImplementationOnce(() => new Promise(() => {}));
     haproxy.waiting = 1;
-    void role.drain({ signal: AbortSignal.timeout(1_500), deadline: steadyNow() + 1_500 });
-    await vi.waitFor(() => expect(services.signal).toHaveBeenCalledWith('haproxy', 'SIGTERM'), 60_000);
+    await drainUntilTimeout();
     expect(warn).toHaveBeenCalledWith({ inFlight: 1 }, expect.stringContaining('aborting the requests'));
   });
   it('does not count HAProxy as idle while it does not answer', async () => {
     services.down.mockImplementationOnce(() => new Promise(() => {}));
     haproxy.isDown = true;
-    void role.drain({ signal: AbortSignal.timeout(1_500), deadline: steadyNow() + 1_500 });
-    await vi.waitFor(() => expect(services.signal).toHaveBeenCalledWith('haproxy', 'SIGTERM'), 60_000);
+    await drainUntilTimeout();
     expect(warn).toHaveBeenCalledWith(
       { inFlight: 'unknown' },
       expect.stringContaining('aborting the requests'),

@@ -37,19 +37,24 @@ async function balancer(
   return { maintenance, say };
 }
 
+const untilSaved = (name: string, text: string) =>
+  vi.waitFor(
+    async () => expect(await readFile(join(folder, name, 'state.json'), 'utf8')).toContain(text),
+    60_000,
+  );
+
 it('what is said at one balancer holds at all, also after a restart, and the last word counts', async () => {
   const [ha, ha2] = [await balancer('ha'), await balancer('ha2')];
   ha.maintenance.follow(['ha2']);
   await ha.say('shop', 'on\n');
-  await vi.waitFor(() => expect([...ha2.maintenance.services]).toEqual(['shop']));
-  await vi.waitFor(async () =>
-    expect(await readFile(join(folder, 'ha2', 'state.json'), 'utf8')).toContain('shop'),
-  );
+  await untilSaved('ha2', 'shop');
+  expect([...ha2.maintenance.services]).toEqual(['shop']);
   const again = await balancer('ha2');
   expect([...again.maintenance.services]).toEqual(['shop']);
   again.maintenance.follow(['ha']);
   await again.say('shop', 'off');
-  await vi.waitFor(() => expect(ha.maintenance.services.size).toBe(0));
+  await untilSaved('ha', '"isOn":false');
+  expect(ha.maintenance.services.size).toBe(0);
 });
 
 it('a request that is just being written is left alone', async () => {

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { expect, test, vi } from 'vitest';
+import { afterEach, expect, test, vi } from 'vitest';
 import { farewellLine, parseFarewell, sayFarewell } from './farewell.ts';
 import { IdentityServer } from './identity.ts';
 
@@ -7,10 +7,15 @@ const s1 = { name: 's1', boot: 'b1' };
 const server = await IdentityServer.listen({ name: 'ha', boot: 'b2' }, 0);
 const at = { address: '127.0.0.1', port: server.port };
 
+afterEach(() => void vi.useRealTimers());
+
 test('a node that ends is believed only where the other one knows it', async () => {
   const onFarewell = vi.fn(async () => true);
   server.onFarewell = onFarewell;
+  // A stalled process would exceed the timeout.
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
   expect(await sayFarewell(s1, at)).toBe(true);
+  vi.useRealTimers();
   expect(onFarewell).toHaveBeenCalledWith(s1, '127.0.0.1');
   server.onFarewell = async () => false;
   expect(await sayFarewell(s1, at)).toBe(false);

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
-import { expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { IdentityServer } from './identity.ts';
 import { MemberDetails } from './member-details.ts';
 import { type BackendTags, detailsOf, encodeTags, parseTags } from './tags.ts';
@@ -8,6 +8,10 @@ import type { Member } from './view.ts';
 
 const claims = [{ route: '*.example.com', since: 5 }];
 const server = await IdentityServer.listen({ name: 's1', boot: 'b1' }, 0);
+
+// A view waits only briefly for details, which a stalled process would exceed.
+beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] }));
+afterEach(() => void vi.useRealTimers());
 
 /** As others see it. */
 function member(more: Partial<BackendTags> = {}, port = server.port): Member {

@@ -31,7 +31,8 @@ test('it never runs twice at a time, not even for a request at the moment when a
   const third = task.run().then(() => task.run());
   const second = task.run();
   runs[0]?.resolve();
-  await expect.poll(() => runs.length).toBe(2);
+  await new Promise(setImmediate);
+  expect(runs).toHaveLength(2);
   runs[1]?.resolve();
   await Promise.all([second, third]);
   expect(runs).toHaveLength(2);

@@ -17,12 +17,17 @@ let handle: RequestListener;
 const absent = () => Promise.reject(Object.assign(new Error(), { code: 'ENOTFOUND' }));
 
 beforeEach(async () => {
+  // A stalled process would exceed the timeout of the request.
+  vi.spyOn(AbortSignal, 'timeout').mockReturnValue(new AbortController().signal);
   lookUp.resolve4.mockResolvedValue(['127.0.0.1']);
   lookUp.resolve6.mockImplementation(absent);
   server = createServer((...request) => handle(...request)).listen(0, '127.0.0.1');
   await once(server, 'listening');
 });
-afterEach(() => void server.close());
+afterEach(() => {
+  vi.restoreAllMocks();
+  server.close();
+});
 
 const check = () => precheckHttp('shop.example.com', 'PRINT', (server.address() as AddressInfo).port);
 

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { IdentityServer } from '@rollcall/membership';
-import { afterEach, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { type NodeAddress, NodeConnection, type Reachability } from './node-connection.ts';
 
 const address = '127.0.0.1';
@@ -14,7 +14,10 @@ let ends: (() => void)[] = [];
 afterEach(() => {
   for (const end of ends) end();
   ends = [];
+  vi.useRealTimers();
 });
+// The timeouts of an attempt advance only with the polls of `vi.waitFor`, so a stalled process cannot exceed them.
+beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] }));
 
 /** Accepts connections, as an app does. */
 async function listening(port = 0, greeting = '') {
