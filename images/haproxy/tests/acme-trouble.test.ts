@@ -73,6 +73,7 @@ it('a restart does not forget the attempts, which the CA limits', async () => {
 
 it('a node cannot get a certificate for a host that the operator did not allow', async () => {
   expect((await ha.get('/', { headers: { host: SECRET } })).status).toBe(200);
+  await untilStatus(GOOD, ha, ({ certificate }) => certificate !== undefined);
   expect((await balancerStatus(ha)).https?.hosts.map(({ host }) => host)).toEqual([
     LOCAL,
     BLOCKED_HOST,

@@ -46,11 +46,10 @@ const statusOf = async (): Promise<HostStatus | undefined> =>
 
 it('the balancers obtain a wildcard certificate with the DNS-01 challenge', async () => {
   for (const balancer of [ha, ha2]) {
-    const response = await until('the app over HTTPS', () => requestSecurely(balancer, `shop.${DOMAIN}`), {
-      accept: ({ status }) => status === 200,
+    await until("the app with the CA's certificate", () => requestSecurely(balancer, `shop.${DOMAIN}`), {
+      accept: ({ status, issuer }) => status === 200 && issuer.includes('Pebble'),
       limitMs: 400_000,
     });
-    expect(response.issuer).toContain('Pebble');
   }
   expect((await requestSecurely(ha, `blog.${DOMAIN}`)).status).toBe(200);
 });

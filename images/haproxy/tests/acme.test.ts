@@ -41,10 +41,10 @@ const serialOf = async (host: string) => (await requestSecurely(ha, host)).seria
 
 it('a host that points to the balancer gets a certificate and is served over HTTP/2', async () => {
   await untilStatus(SHOP, ({ certificate }) => certificate !== undefined);
-  const response = await until('the app over HTTPS', () => requestSecurely(ha, SHOP), {
-    accept: ({ status }) => status === 200,
+  // After an order that fails, the host has a local certificate until the next one.
+  await until("the app with the CA's certificate", () => requestSecurely(ha, SHOP), {
+    accept: ({ status, issuer }) => status === 200 && issuer.includes('Pebble'),
   });
-  expect(response.issuer).toContain('Pebble');
 });
 
 it('clients may use HTTP/3', async () => {
@@ -80,7 +80,7 @@ it('a certificate is renewed without a reload or a lost request', async () => {
   const [serial, worker] = [await serialOf(SHOP), await workerOf(ha)];
   const load = new Load(async () => {
     const { status, text } = await requestSecurely(ha, SHOP);
-    return { status, json: () => JSON.parse(text) } as Awaited<ReturnType<typeof get>>;
+    return { status, text: () => text };
   });
   // Pretend that the CA has suggested an immediate renewal.
   const edit = `const fs = require('fs'); const record = JSON.parse(fs.readFileSync('${RECORD}'));

@@ -21,6 +21,7 @@ http.createServer(({ url }, response) => {
   if (url === '/rollcall/state') return response.end(require('node:fs').readFileSync('/tmp/state.json'));
   http.get('http://ha:1936' + url, (file) => file.pipe(response.writeHead(file.statusCode, file.headers)));
 }).listen(${LARGE_PORT}, () => console.log('listening'));`;
+const REQUESTS = /aria-label="\d+ requests? in the last five minutes"/;
 const HTML = '<img src=x onerror=document.title="broken">';
 
 beforeAll(async () => {
@@ -44,6 +45,8 @@ beforeAll(async () => {
   ]);
   browser = container;
   await until('the site', () => ha.get(), { accept: ({ status }) => status === 200 });
+  // Polling with a browser is expensive.
+  await until('a certificate', keyOfSite);
 });
 afterAll(() => cluster?.close());
 
@@ -68,7 +71,7 @@ function rowsIn(dom: string, section: 'services' | 'certificates'): string[] {
 it('shows services, nodes and certificates, and escapes text from members', async () => {
   const url = 'http://ha:1936/rollcall?open=service:web&open=node:s1';
   const dom = await until('the dashboard', () => domOf(url), {
-    accept: (text) => text.includes('>healthy<') && text.includes('Rollcall local CA'),
+    accept: (text) => text.includes('>healthy<') && text.includes('Rollcall local CA') && REQUESTS.test(text),
   });
   expect(dom).toContain('<title>ha – Rollcall</title>');
   expect(rowsIn(dom, 'services')).toEqual([
@@ -77,7 +80,6 @@ it('shows services, nodes and certificates, and escapes text from members', asyn
   ]);
   expect(dom).toContain('reports that it is ready');
   expect(dom).toContain('-header=X-Text: &lt;img src=x onerror');
-  expect(dom).toMatch(/aria-label="\d+ requests? in the last five minutes"/);
 });
 
 describe('the dashboard of a large cluster', () => {
@@ -140,7 +142,7 @@ function keyOfSite(): Promise<string> {
 }
 
 it('loads a page by HTTP/2, and by HTTP/3 once it knows of that', async () => {
-  const trust = `--ignore-certificate-errors-spki-list=${await until('a certificate', keyOfSite)}`;
+  const trust = `--ignore-certificate-errors-spki-list=${await keyOfSite()}`;
   const protocolOf = async (...options: string[]) =>
     /<p>(.*?)<\/p>/.exec(await domOf(`https://${SITE}/`, trust, ...options))?.[1];
   await until('HTTP/2', () => protocolOf('--disable-quic'), { accept: (protocol) => protocol === 'h2' });

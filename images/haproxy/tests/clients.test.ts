@@ -4,6 +4,7 @@ import { connect as connectByHttp2 } from 'node:http2';
 import { AMPLE_TIME, type Balancer, Cluster, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { workerOf } from './backend/balancing.ts';
+import { untilRouted } from './scripted/services.ts';
 
 let cluster: Cluster;
 let ha: Balancer;
@@ -11,9 +12,11 @@ let ha: Balancer;
 /** Answers as gRPC does: by HTTP/2 without TLS, with its status at the end. */
 const GRPC = `const { createServer } = require('node:http2');
 createServer().on('stream', (stream, headers) => {
+  // A health check that times out resets its stream.
+  if (stream.on('error', () => {}).closed || stream.destroyed) return;
   if (headers[':path'] === '/health') return stream.respond({ ':status': 200 }, { endStream: true });
   if (headers[':path'] === '/open') {
-    return stream.on('error', () => {}).respond({ ':status': 200, port: stream.session.socket.remotePort });
+    return stream.respond({ ':status': 200, port: stream.session.socket.remotePort });
   }
   stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true });
   stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }));
@@ -37,7 +40,7 @@ beforeAll(async () => {
   cluster = await Cluster.open('clients', AMPLE_TIME);
   ha = await cluster.balancer('ha', { ports: [80, 443, 1936], env: { ROLLCALL_HTTPS: 'on' } });
   await Promise.all([cluster.web('s1'), startGrpc('grpc', ''), startGrpc('limited', 'max-body=1MB')]);
-  await until('the app', () => ha.get(), { accept: ({ status }) => status === 200 });
+  await untilRouted(ha, ['s1', 'grpc', 'limited']);
 });
 afterAll(() => cluster?.close());
 
@@ -103,7 +106,8 @@ it('server-sent events go on while another service comes, for which HAProxy relo
   request.on('error', () => undefined);
   await until('the first events', async () => seen().length > 2);
   await cluster.web('new1', { env: { ROLLCALL_SERVICE: 'new', ROLLCALL_ROUTE: 'new.example' } });
-  await until('a new worker', () => workerOf(ha), { accept: (now) => now !== worker });
+  await untilRouted(ha, ['new1']);
+  expect(await workerOf(ha)).not.toBe(worker);
   const count = seen().length;
   await until('more events', async () => seen().length > count + 10);
   expect(isOpen).toBe(true);

@@ -74,12 +74,13 @@ const untilProblem = (expected: RegExp) =>
     accept: (problem) => expected.test(problem),
   });
 
-/** Waits until the status shows a certificate, and checks that clients get the same one. */
+/** Waits until the status shows a certificate, and clients get the same one. */
 async function untilServed(host: string, issuer: string): Promise<void> {
-  await until(`the certificate of ${issuer} for ${host}`, () => hostStatus(host), {
-    accept: (status) => status?.certificate?.issuer === issuer,
+  await until(`the certificate of ${issuer} for ${host}`, async () => {
+    expect((await hostStatus(host))?.certificate?.issuer).toBe(issuer);
+    expect((await requestSecurely(ha, host)).issuer).toBe(issuer);
+    return true;
   });
-  expect((await requestSecurely(ha, host)).issuer).toBe(issuer);
 }
 
 it('a mounted wildcard certificate is served', async () => {
@@ -126,7 +127,9 @@ it('files that are removed while the handler is down are no longer served, also 
   await ha.killService('handler');
   await untilServed(SHOP, 'exact');
   await untilServed(BLOG, 'wild');
+  const worker = await workerOf(ha);
   await ha.killService('haproxy');
+  await until('a new worker', () => workerOf(ha), { accept: (now) => now !== worker });
   for (const [host, issuer] of [
     [SHOP, 'exact'],
     [BLOG, 'wild'],
@@ -162,7 +165,7 @@ it("certbot's unreadable key is named, and its certificate is served once it is 
   await certbot(2, [-1, 89]);
   await grantAccess();
   await untilServed(BLOG, 'certbot2');
-  expect((await https())?.problem).toBeUndefined();
+  await untilProblem(/^$/);
 });
 
 it("if only certbot's live/ is mounted, the problem says what to mount", async () => {

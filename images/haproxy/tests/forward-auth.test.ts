@@ -1,7 +1,7 @@
 import { gunzipSync } from 'node:zlib';
 import { AMPLE_TIME, type Balancer, Cluster, type ClusterNode, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { balancerStatus, workerOf } from './backend/balancing.ts';
+import { balancerStatus, inSteadyRotation, workerOf } from './backend/balancing.ts';
 import { type Received, send, startAll, startScripted, untilRouted } from './scripted/services.ts';
 
 const LOGIN = { route: 'shop.example/login' };
@@ -155,8 +155,10 @@ it('a service that does not exist is reported, and nobody gets in', async () => 
 it("checks are spread over the service's nodes, and wait while it has none", async () => {
   const check = async () =>
     (await send(ha, 'shop.example/', { headers: allowed() })).received.headers['remote-node'];
-  const spread = await Promise.all(Array.from({ length: 20 }, check));
-  expect(new Set(spread)).toEqual(new Set(['login', 'login2']));
+  await inSteadyRotation(ha, async () => {
+    const spread = await Promise.all(Array.from({ length: 20 }, check));
+    expect(new Set(spread)).toEqual(new Set(['login', 'login2']));
+  });
   await logins[0]?.container.stop();
   await logins[1]?.container.kill();
   const waiting = check();

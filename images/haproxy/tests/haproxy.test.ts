@@ -3,7 +3,7 @@ import { builtInTemplate } from '@rollcall/haproxy-handler';
 import { AMPLE_TIME, type Balancer, Cluster, request, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Backend, holdRequest } from './backend/backend.ts';
-import { balancerStatus, marked, untilServing, workerOf } from './backend/balancing.ts';
+import { balancerStatus, configServing, marked, untilServing, workerOf } from './backend/balancing.ts';
 import { KeptConnection } from './backend/kept-connection.ts';
 
 let cluster: Cluster;
@@ -60,26 +60,20 @@ describe('a change by hand is corrected', () => {
     ['a server was taken out', 'set server web/s1 state maint'],
     ['a server was drained', 'set server web/s1 state drain'],
     ['a weight was changed', 'set server web/s1 weight 7'],
-    ['an address was changed', 'set server web/s1 addr 192.0.2.1 port 1'],
+    ['an address was changed', 'set server web/s1 addr 127.0.0.1 port 1'],
     ['a check was turned off', 'disable health web/s1'],
     ['a server was deleted', 'set server web/s1 state maint; @1 del server web/s1'],
-    ['a server was added', 'add server web/unknown 192.0.2.1:80 weight 100; @1 enable server web/unknown'],
+    ['a server was added', 'add server web/unknown 127.0.0.1:1 weight 100; @1 enable server web/unknown'],
   ])('%s', async (_, command) => {
     const before = { servers: await servers(), corrections: await corrections() };
     await ha.runtime(command);
-    await until(
-      'HAProxy as before, with a correction in the log',
-      async () => ({ servers: await servers(), corrections: await corrections() }),
-      {
-        accept: (now) =>
-          isDeepStrictEqual(now.servers, before.servers) && now.corrections > before.corrections,
-      },
-    );
+    await until('a correction in the log', corrections, { accept: (now) => now > before.corrections });
+    await until('HAProxy as before', servers, { accept: (now) => isDeepStrictEqual(now, before.servers) });
     await untilServing(ha, 's1 UP');
   });
 
   it('the file was changed', async () => {
-    const before = await ha.config();
+    const before = await configServing(ha, 's1');
     await ha.container.exec(['sh', '-c', 'echo nonsense >> /usr/local/etc/haproxy/haproxy.cfg']);
     await until('the file as before', () => ha.config(), { accept: (now) => now === before });
     expect((await balancerStatus(ha)).reloads.count).toBe(0);
@@ -88,11 +82,15 @@ describe('a change by hand is corrected', () => {
 
 it('a restarted HAProxy serves from its last servers, even without a handler', async () => {
   const worker = await workerOf(ha);
+  await configServing(ha, 's1');
   await ha.signalService('handler', 'p');
-  await ha.killService('haproxy');
-  await until('a new worker', () => workerOf(ha), { accept: (now) => now !== worker });
-  expect((await ha.get()).json()).toMatchObject({ node: 's1' });
-  await ha.signalService('handler', 'c');
+  try {
+    await ha.killService('haproxy');
+    await until('a new worker', () => workerOf(ha), { accept: (now) => now !== worker });
+    expect((await ha.get()).json()).toMatchObject({ node: 's1' });
+  } finally {
+    await ha.signalService('handler', 'c');
+  }
   await untilServing(ha, 's1 UP');
 });
 

@@ -1,6 +1,7 @@
 import { AMPLE_TIME, type Balancer, Cluster, type ClusterNode, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { balancerStatus, workerOf } from './backend/balancing.ts';
+import { untilRouted } from './scripted/services.ts';
 import { Load } from './services/load.ts';
 
 let cluster: Cluster;
@@ -15,9 +16,7 @@ beforeAll(async () => {
     start('all1', 'all', '*.example.com,*.example.com/api'),
     start('shop1', 'shop', ['shop.example.com', '*.eu.example.com', ...customers].join()),
   ]);
-  await untilAnswered('s1', 'other');
-  await untilAnswered('all1', 'a.example.com');
-  await untilAnswered('shop1', 'shop.example.com');
+  await untilRouted(ha, ['s1', 'all1', 'shop1']);
 });
 afterAll(() => cluster?.close());
 
@@ -49,11 +48,13 @@ it('a service may have hundreds of hosts', async () => {
 it('a new version keeps them and adds one, without a reload or a lost request', async () => {
   const worker = await workerOf(ha);
   const load = new Load(() => ha.get('/', { headers: { host: customers[499] ?? '' } }));
+  await load.untilOutcome('200 shop1');
   await start('shop2', 'shop', ['new.example', ...customers].join());
   await untilAnswered('shop2', 'new.example');
   await cluster.nodes.find(({ name }) => name === 'shop1')?.container.stop();
   await untilAnswered('all1', 'shop.example.com');
   await untilAnswered('all1', 'x.eu.example.com');
+  await load.untilOutcome('200 shop2');
   expect(Object.keys(await load.end()).sort()).toEqual(['200 shop1', '200 shop2']);
   expect(await workerOf(ha), 'no reload').toBe(worker);
 });

@@ -72,7 +72,7 @@ it('when the ordering balancer is killed, a peer takes over and loses no request
     accept: (response) => response.text().includes('"host":"s2"'),
   });
   const worker = await workerOf(one);
-  const load = new Load(() => one.get('/', { limitMs: 60_000 }));
+  const load = new Load(() => one.get(), { pauseMs: 100 });
   await ordering.container.kill();
   await acme.unpause();
   await serialAtAll(LATE, balancers);

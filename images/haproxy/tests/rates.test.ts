@@ -1,5 +1,6 @@
 import { AMPLE_TIME, type Balancer, Cluster, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { Load } from './services/load.ts';
 
 let cluster: Cluster;
 let balancers: readonly Balancer[];
@@ -16,16 +17,12 @@ afterAll(() => cluster?.close());
 it('a client that one balancer limits is limited by the others, which it has hardly asked', async () => {
   const [ha, ha2] = balancers;
   if (!ha || !ha2) throw new Error('there are two');
-  let isOver = false;
-  const load = (async () => {
-    while (!isOver) await ha2.get();
-  })();
+  const load = new Load(() => ha2.get());
   const answer = await until('the limit at the other balancer', () => ha.get(), {
     accept: ({ status }) => status === 429,
     // Far less often than it is allowed.
     everyMs: 2_000,
   });
-  isOver = true;
-  await load;
+  await load.end();
   expect(answer.headers['retry-after']).toBe('10');
 });

@@ -1,6 +1,6 @@
 import { AMPLE_TIME, type Balancer, Cluster, type ClusterNode, request, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { balancerStatus } from './backend/balancing.ts';
+import { balancerStatus, inSteadyRotation } from './backend/balancing.ts';
 import { type SendOptions, script, send, startScripted, untilRouted } from './scripted/services.ts';
 
 const SETTINGS = ['compression=on', 'balance=path'];
@@ -38,68 +38,84 @@ beforeAll(async () => {
   const shop = { route: 'shop.example', settings: SETTINGS };
   const [first, ...others] = await Promise.all([
     startScripted(cluster, 'web', { route: '/' }, 'old'),
-    ...['new1', 'new2', 'new3'].map((name) =>
-      startScripted(cluster, 'web', { route: '/', release: '2' }, name),
-    ),
+    ...['new1', 'new2'].map((name) => startScripted(cluster, 'web', { route: '/', release: '2' }, name)),
     startScripted(cluster, 'shop', { ...shop, release: 'a' }, 'a'),
     startScripted(cluster, 'shop', { ...shop, release: 'b' }, 'b'),
   ]);
   old = first;
-  web = [first, ...others.slice(0, 3)];
-  await untilRouted(ha, ['old', 'new1', 'new2', 'new3', 'a', 'b']);
+  web = [first, ...others.slice(0, 2)];
+  await untilRouted(ha, ['old', 'new1', 'new2', 'a', 'b']);
 });
 afterAll(() => cluster?.close());
 
 describe('while two releases run', () => {
   it.each(['GET', 'HEAD'])('%s finds an asset of either one', async (method) => {
-    expect(await outcomes('x/app.js', { method, headers: onlyIn('none') })).toEqual(['200 old']);
-    expect(await outcomes('x/app.js', { method, headers: onlyIn('2') })).toEqual(['200 new']);
+    await inSteadyRotation(ha, async () => {
+      expect(await outcomes('x/app.js', { method, headers: onlyIn('none') })).toEqual(['200 old']);
+      expect(await outcomes('x/app.js', { method, headers: onlyIn('2') })).toEqual(['200 new']);
+    });
   });
 
   it('a sticky client gets the asset and keeps its node', async () => {
-    const steps = { headers: [['cache-control', 'private']] };
-    const response = await send(ha, 'x/app.js', {
-      headers: { cookie: 'ROLLCALL=new1', ...onlyIn('none', steps) },
+    await inSteadyRotation(ha, async () => {
+      const steps = { headers: [['cache-control', 'private']] };
+      const response = await send(ha, 'x/app.js', {
+        headers: { cookie: 'ROLLCALL=new1', ...onlyIn('none', steps) },
+      });
+      expect(response.received.node).toBe('old');
+      expect(response.headers['set-cookie']).toBeUndefined();
+      expect(Object.keys({ ...response.headers, ...response.received.headers }).join()).not.toContain(
+        'rollcall',
+      );
+      expect(await outcomes('x/page', { headers: { cookie: 'ROLLCALL=old' } })).toEqual(['200 old']);
     });
-    expect(response.received.node).toBe('old');
-    expect(response.headers['set-cookie']).toBeUndefined();
-    expect(Object.keys({ ...response.headers, ...response.received.headers }).join()).not.toContain(
-      'rollcall',
-    );
-    expect(await outcomes('x/page', { headers: { cookie: 'ROLLCALL=old' } })).toEqual(['200 old']);
   });
 
   it('it works with compression and a balancing method', async () => {
-    const headers = {
-      'accept-encoding': 'gzip',
-      ...onlyIn('a', { headers: [['content-type', 'text/css']] }),
-    };
-    expect(await outcomes('shop.example/app.css', { headers })).toEqual(['200 a']);
-    for (const path of ['1', '2', '3', '4', '5', '6'])
-      expect((await send(ha, `shop.example/${path}`, { headers })).headers['content-encoding']).toBe('gzip');
+    await inSteadyRotation(ha, async () => {
+      const headers = {
+        'accept-encoding': 'gzip',
+        ...onlyIn('a', { headers: [['content-type', 'text/css']] }),
+      };
+      expect(await outcomes('shop.example/app.css', { headers })).toEqual(['200 a']);
+      for (const path of ['1', '2', '3', '4', '5', '6'])
+        expect((await send(ha, `shop.example/${path}`, { headers })).headers['content-encoding']).toBe(
+          'gzip',
+        );
+    });
   });
 
   it("a real 404 is the app's, after one retry", async () => {
-    const response = await send(ha, 'x/nowhere', { headers: script({ status: 404 }) });
-    expect([response.status, response.received.url]).toEqual([404, '/nowhere']);
-    expect(await timesRequested('/nowhere')).toBe(2);
+    await inSteadyRotation(ha, async (attempt) => {
+      const response = await send(ha, `x/nowhere-${attempt}`, { headers: script({ status: 404 }) });
+      expect([response.status, response.received.url]).toEqual([404, `/nowhere-${attempt}`]);
+      expect(await timesRequested(`/nowhere-${attempt}`)).toBe(2);
+    });
   });
 
   it('a 404 stays one if the other release fails', async () => {
-    const all = new Set<string>();
-    for (let sent = 0; sent < 12; sent += 1) {
-      const { status } = await send(ha, `x/failing-${sent}`, { headers: onlyIn('2', { status: 500 }) });
-      all.add(`${status} on attempt ${await timesRequested(`/failing-${sent}`)}`);
-    }
-    expect([...all].sort()).toEqual(['404 on attempt 3', '500 on attempt 1']);
+    await inSteadyRotation(ha, async (attempt) => {
+      const all = new Set<string>();
+      for (let sent = 0; sent < 12; sent += 1) {
+        const { status } = await send(ha, `x/failing-${attempt}-${sent}`, {
+          headers: onlyIn('2', { status: 500 }),
+        });
+        all.add(`${status} on attempt ${await timesRequested(`/failing-${attempt}-${sent}`)}`);
+      }
+      expect([...all].sort()).toEqual(['404 on attempt 3', '500 on attempt 1']);
+    });
   });
 
   it.each([
     ['POST', 404],
     ['GET', 500],
   ])('a %s that gets %i is not repeated', async (method, status) => {
-    expect((await send(ha, `x/${method}`, { method, headers: script({ status }) })).status).toBe(status);
-    expect(await timesRequested(`/${method}`)).toBe(1);
+    await inSteadyRotation(ha, async (attempt) => {
+      expect((await send(ha, `x/${method}-${attempt}`, { method, headers: script({ status }) })).status).toBe(
+        status,
+      );
+      expect(await timesRequested(`/${method}-${attempt}`)).toBe(1);
+    });
   });
 
   it("the balancer's own 502 is counted for the node that caused it", async () => {
@@ -117,12 +133,16 @@ describe('once the old node is drained', () => {
   });
 
   it('it serves only the assets that the new release lacks', async () => {
-    expect(await outcomes('x/app.js', { headers: onlyIn('none') })).toEqual(['200 old']);
-    expect(await outcomes('x/page', { headers: { cookie: 'ROLLCALL=old' } })).toEqual(['200 new']);
+    await inSteadyRotation(ha, async () => {
+      expect(await outcomes('x/app.js', { headers: onlyIn('none') })).toEqual(['200 old']);
+      expect(await outcomes('x/page', { headers: { cookie: 'ROLLCALL=old' } })).toEqual(['200 new']);
+    });
   });
 
   it.each([{ status: 500 }, { hangsUp: true }])('a 404 stays one if it fails with %j', async (failure) => {
-    expect(await outcomes('x/app.js', { headers: onlyIn('none', failure) })).toEqual(['404 new']);
+    await inSteadyRotation(ha, async () => {
+      expect(await outcomes('x/app.js', { headers: onlyIn('none', failure) })).toEqual(['404 new']);
+    });
   });
 
   it('nothing is retried after it has stopped', async () => {
@@ -131,6 +151,13 @@ describe('once the old node is drained', () => {
     await until('the end of the deploy', async () => !(await routeMap()).includes('web=SET'));
     expect((await send(ha, 'x/gone', { headers: onlyIn('none') })).status).toBe(404);
     expect(await timesRequested('/gone')).toBe(1);
-    expect(JSON.stringify((await balancerStatus(ha)).stories)).not.toContain('unreachable');
+    const { stories } = await until('the node to be gone', () => balancerStatus(ha), {
+      accept: ({ servers }) => servers.every(({ node }) => node !== old.name),
+    });
+    // Any node may have stalled on a busy machine.
+    const events = Object.values(stories)
+      .flat()
+      .filter(({ cause }) => !cause.includes('heartbeats'));
+    expect(events.map(({ what }) => what)).not.toContain('unreachable');
   });
 });

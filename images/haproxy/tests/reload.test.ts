@@ -2,7 +2,7 @@ import { builtInTemplate } from '@rollcall/haproxy-handler';
 import { AMPLE_TIME, type Balancer, Cluster, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Backend, holdRequest } from './backend/backend.ts';
-import { balancerStatus, marked, untilServing, workerOf } from './backend/balancing.ts';
+import { balancerStatus, configServing, marked, untilServing, workerOf } from './backend/balancing.ts';
 import { KeptConnection } from './backend/kept-connection.ts';
 
 // The tests build on each other: each starts from the state that the previous one left.
@@ -87,12 +87,14 @@ describe('the last working template stays in use, and the log has the reason, wh
       /cannot bind socket/,
     ],
   ])('%s', async (_, addition, problem) => {
-    const before = { worker: await workerOf(ha), config: await ha.config() };
+    const before = { worker: await workerOf(ha), config: await configServing(ha, 's1') };
     await ha.writeTemplate(`${template('broken')}\n${addition}\n`);
     await untilProblem(problem);
     expect({ worker: await workerOf(ha), config: await ha.config() }).toEqual(before);
     expect((await ha.get()).status).toBe(200);
-    expect((await ha.status())?.problem).toBeUndefined();
+    await until('no problem of the node', () => ha.status(), {
+      accept: (status) => status !== undefined && status.problem === undefined,
+    });
     await until('the reason in the log', async () =>
       (await ha.container.logsJson('handler')).some((entry) =>
         problem.test(JSON.stringify(entry['err'] ?? '').replaceAll('\\"', '"')),
@@ -134,6 +136,7 @@ it("a server that is added at run time gets the template's default-server settin
   };
   const own = template('own').replaceAll('  {{> servers}}', '  default-server maxconn 7\n  {{> servers}}');
   await ha.writeTemplate(own);
+  await until('the template in the file', async () => (await ha.config()).includes('# own'));
   await until('the limit on both servers', limits, {
     accept: (found) => found.join() === 's1 7,s2 7',
   });

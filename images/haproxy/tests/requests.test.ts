@@ -3,7 +3,7 @@ import { builtInTemplate } from '@rollcall/haproxy-handler';
 import { AMPLE_TIME, type Balancer, Cluster, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Backend } from './backend/backend.ts';
-import { untilServing } from './backend/balancing.ts';
+import { inSteadyRotation, untilServing } from './backend/balancing.ts';
 import { KeptConnection } from './backend/kept-connection.ts';
 
 let cluster: Cluster;
@@ -90,9 +90,8 @@ describe("an app gets its client's address", () => {
     });
     const get = `require('node:http').get(process.argv[1], (answer) => answer.pipe(process.stdout))`;
     const inside = async (url: string) => (await behind.container.exec(['node', '-e', get, url])).stdout;
-    expect(clientHeaders(await until('an answer by IPv6', () => inside('http://[::1]/')))['x-real-ip']).toBe(
-      '::1',
-    );
+    const text = await until('an answer by IPv6', () => inside('http://[::1]/'), { accept: Boolean });
+    expect(clientHeaders(text)['x-real-ip']).toBe('::1');
     expect(await inside('http://[::1]:1936/')).toContain('Statistics Report');
     await behind.container.stop();
   });
@@ -154,11 +153,13 @@ describe('connections to an app', () => {
   });
 
   it.each(['GET', 'POST'])('stay with the client that NTLM authenticates by %s', async (method) => {
-    const client = await KeptConnection.open(ha.url);
-    const { node, port, requests } = await send(client, method, '?ntlm');
-    for (let round = 0; round < 6; round += 1) await sendFirst('GET');
-    expect(await send(client, method)).toEqual({ node, port, requests: requests + 1 });
-    client.end();
+    await inSteadyRotation(ha, async () => {
+      const client = await KeptConnection.open(ha.url);
+      const { node, port, requests } = await send(client, method, '?ntlm');
+      for (let round = 0; round < 6; round += 1) await sendFirst('GET');
+      expect(await send(client, method)).toEqual({ node, port, requests: requests + 1 });
+      client.end();
+    });
   });
 });
 
@@ -169,14 +170,18 @@ describe('an app that closes the connection without an answer', () => {
     ['GET', 2],
     ['POST', 1],
   ])('%s reaches %i of three nodes', async (method, expected) => {
-    const before = await broken();
-    expect((await ha.get('/break', { method })).status).toBe(502);
-    expect((await broken()) - before).toBe(expected);
+    await inSteadyRotation(ha, async () => {
+      const before = await broken();
+      expect((await ha.get('/break', { method })).status).toBe(502);
+      expect((await broken()) - before).toBe(expected);
+    });
   });
 
   it('causes no error when another node answers', async () => {
-    const answers = await Promise.all(Array.from({ length: 30 }, () => ha.get('/break?node=s2')));
-    expect(answers.filter(({ status }) => status !== 200)).toEqual([]);
+    await inSteadyRotation(ha, async () => {
+      const answers = await Promise.all(Array.from({ length: 30 }, () => ha.get('/break?node=s2')));
+      expect(answers.filter(({ status }) => status !== 200)).toEqual([]);
+    });
   });
 
   it('causes no error when all nodes close their idle connections at once', async () => {

@@ -2,7 +2,7 @@ import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { AMPLE_TIME, type Balancer, Cluster, type ClusterNode, request, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { balancerStatus } from './backend/balancing.ts';
+import { balancerStatus, inSteadyRotation } from './backend/balancing.ts';
 import {
   type Received,
   type ScriptedService,
@@ -100,19 +100,23 @@ describe('a call by name', () => {
   });
 
   it('waits for the next node of a service that has none', async () => {
-    await ha.container.exec(['/opt/rollcall/bin/hold-requests', 'api', '55']);
     await nodes.api.container.stop();
     await until('the node to be gone', async () => !(await ha.registered()).includes('api'));
-    const response = call(3000, { host: 'api:3000' });
-    await startScripted(cluster, 'api', SERVICES.api, 'api2');
-    expect((await response).json()).toMatchObject({ node: 'api2' });
+    expect((await ha.container.exec(['/opt/rollcall/bin/hold-requests', 'api', '55'])).exitCode).toBe(0);
+    const [response] = await Promise.all([
+      call(3000, { host: 'api:3000' }),
+      startScripted(cluster, 'api', SERVICES.api, 'api2'),
+    ]);
+    expect(response.json()).toMatchObject({ node: 'api2' });
   });
 
   it('is retried at the other release if it gets 404', async () => {
     await startScripted(cluster, 'api', { ...SERVICES.api, release: '2' }, 'api3');
     await untilRouted(ha, ['api3']);
     const headers = { host: 'api:3000', ...script({ status: 404, releases: { 2: { status: 200 } } }) };
-    for (let sent = 0; sent < 4; sent += 1) expect((await call(3000, headers)).status).toBe(200);
+    await inSteadyRotation(ha, async () => {
+      for (let sent = 0; sent < 4; sent += 1) expect((await call(3000, headers)).status).toBe(200);
+    });
   });
 });
 
@@ -149,6 +153,7 @@ it('rejects the route @internal at a balancer that publishes port 80', async () 
   await until('the rejection', async () =>
     (await balancerStatus(other)).refusedClaims.some(({ service }) => service === 'api'),
   );
-  const response = await until('a response', () => other.get('/', { headers: { host: 'api' } }));
+  await untilRouted(other, ['web']);
+  const response = await other.get('/', { headers: { host: 'api' } });
   expect(response.json()).toMatchObject({ node: 'web' });
 });

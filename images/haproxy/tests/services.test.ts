@@ -4,6 +4,7 @@ import { builtInTemplate, type RefusedClaim } from '@rollcall/haproxy-handler';
 import { AMPLE_TIME, type Balancer, Cluster, type ClusterNode, request, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { balancerStatus, workerOf } from './backend/balancing.ts';
+import { untilRouted } from './scripted/services.ts';
 import { Load } from './services/load.ts';
 
 // The tests build on each other: each starts from the state that the previous one left.
@@ -119,6 +120,7 @@ it('a third service gets a TCP port, and its nodes their weights', async () => {
   await untilAnsweredTcp('db1', 5432);
   const worker = await workerOf(ha);
   await start('db2', { ROLLCALL_SERVICE: 'db', ROLLCALL_ROUTE: 'tcp:5432', ROLLCALL_WEIGHT: '7' });
+  await untilRouted(ha, ['db2']);
   await until('both with their weights', async () => {
     const lines = (await ha.runtime('show servers state tcp:db')).split('\n').map((line) => line.split(' '));
     return ['db1 100', 'db2 7'].every((each) => lines.some((cells) => each === `${cells[3]} ${cells[7]}`));
@@ -147,16 +149,19 @@ it('of two services with the same route the older one keeps it, and the younger 
 it('a rolling update keeps the age of a service, and loses no request', async () => {
   const worker = await workerOf(ha);
   const load = new Load(() => get('/', 'shop.example.com'));
+  await load.untilOutcome('200 shop1');
   await start('shop2', { ROLLCALL_SERVICE: 'shop', ROLLCALL_ROUTE: 'shop.example.com,/shop' });
   await untilAnswered('shop2', '/', 'shop.example.com');
   await stop('shop1');
   await untilAnswered('shop2', '/shop');
+  await load.untilOutcome('200 shop2');
   expect(Object.keys(await load.end()).sort()).toEqual(['200 shop1', '200 shop2']);
   expect(await workerOf(ha), 'no reload').toBe(worker);
 });
 
 it('a route passes to the next service with the last node, stays there, and no request is lost', async () => {
   const load = new Load(() => get('/', 'shop.example.com'));
+  await load.untilOutcome('200 shop2');
   await nodes.get('shop2')?.signalService('handler', '1');
   await untilAnswered('late1', '/', 'shop.example.com');
   await nodes.get('shop2')?.signalService('handler', '2');
@@ -166,6 +171,7 @@ it('a route passes to the next service with the last node, stays there, and no r
     reason: 'belongs to late, which requested it first',
   });
   expect(await hostOf(get('/', 'shop.example.com'))).toBe('late1');
+  await load.untilOutcome('200 late1');
   expect(Object.keys(await load.end()).sort()).toEqual(['200 late1', '200 shop2']);
 });
 
@@ -191,6 +197,7 @@ it('a service whose node was killed does not get its route back by the age of th
 it('a new version of a service can change its routes without losing a request', async () => {
   const worker = await workerOf(ha);
   const load = new Load(() => get('/shop'));
+  await load.untilOutcome('200 shop2');
   await start('shop3', { ROLLCALL_SERVICE: 'shop', ROLLCALL_ROUTE: '/shop,/cart' });
   await untilAnswered('shop3', '/cart');
   await stop('shop2');
@@ -199,6 +206,7 @@ it('a new version of a service can change its routes without losing a request', 
     async () => (await balancerStatus(ha)).services.find(({ service }) => service === 'shop')?.routes.join(),
     { accept: (routes) => routes === '/cart,/shop' },
   );
+  await load.untilOutcome('200 shop3');
   expect(Object.keys(await load.end()).sort()).toEqual(['200 shop2', '200 shop3']);
   expect((await balancerStatus(ha)).refusedClaims).toEqual([]);
   expect(await workerOf(ha), 'no reload').toBe(worker);

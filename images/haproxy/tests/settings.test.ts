@@ -13,6 +13,8 @@ import {
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { balancerStatus, workerOf } from './backend/balancing.ts';
 import { KeptConnection } from './backend/kept-connection.ts';
+import { untilRouted } from './scripted/services.ts';
+import { Load } from './services/load.ts';
 
 const SHOP = 'shop.example';
 const app = readFileSync(new URL('settings/app.js', import.meta.url), 'utf8');
@@ -23,6 +25,7 @@ const basic = (text: string) => ({ authorization: `Basic ${Buffer.from(text).toS
 let cluster: Cluster;
 let ha: Balancer;
 let current: ClusterNode;
+let worker: string;
 let count = 0;
 
 const start = (name: string, env: Record<string, string>) =>
@@ -38,10 +41,8 @@ beforeAll(async () => {
     start('login1', { ROLLCALL_SERVICE: 'login', ROLLCALL_ROUTE: 'login.example' }),
     startShop(undefined),
   ]);
-  await until('both services', async () => {
-    const statuses = await Promise.all([ask('/'), ask('/', { headers: { host: 'login.example' } })]);
-    return statuses.every(({ status }) => status === 200);
-  });
+  await untilRouted(ha, ['login1', current.name]);
+  worker = await workerOf(ha);
 });
 afterAll(() => cluster?.close());
 
@@ -72,22 +73,15 @@ async function changeTo(
   mayAnswer: number,
 ): Promise<void> {
   const before = current;
-  const worker = await workerOf(ha);
-  const statuses = new Set<number>();
-  let isOver = false;
-  const load = (async () => {
-    while (!isOver) statuses.add((await ask('/')).status);
-  })();
+  const load = new Load(() => ask('/'));
   await startShop(settings);
+  // The old settings may satisfy `isInForce` too.
+  await untilRouted(ha, [current.name]);
   await until(`${settings} to hold`, isInForce);
   expect(await before.container.stop()).toBe(0);
   await until('it to hold at the new node', isInForce);
-  isOver = true;
-  await load;
-  expect(
-    [...statuses].every((status) => [200, lastAnswer, mayAnswer].includes(status)),
-    [...statuses].join(),
-  ).toBe(true);
+  const isExpected = (outcome: string) => [200, lastAnswer, mayAnswer].includes(Number.parseInt(outcome, 10));
+  expect(Object.keys(await load.end()).filter((outcome) => !isExpected(outcome))).toEqual([]);
   expect(await workerOf(ha), 'no reload').toBe(worker);
   lastAnswer = mayAnswer;
 }
@@ -171,11 +165,6 @@ it('limits bodies, times and how often a client asks', async () => {
 });
 
 it('lets in whom it should', async () => {
-  await changeTo(
-    'allow-from=192.0.2.0/24',
-    isAt('/', {}, ({ status }) => status === 403),
-    403,
-  );
   const users = `allow-from=0.0.0.0/0,::/0\nbasic-auth=${hashed('anna', 'a:b')}\nbasic-auth=${hashed('jörg', 'x')}`;
   await changeTo(
     users,
@@ -209,10 +198,9 @@ it('compresses answers, and keeps clients at no node', async () => {
 });
 
 it('a balancer that stops answers the idle clients of a service with compression, too', async () => {
-  const { url, container } = await cluster.balancer('stopping');
-  await until('an answer', () => request(url, { headers: { host: SHOP } }), {
-    accept: ({ status }) => status === 200,
-  });
+  const stopping = await cluster.balancer('stopping');
+  const { url, container } = stopping;
+  await untilRouted(stopping, ['login1', current.name]);
   const idle = await KeptConnection.open(url);
   const statusLine = async (host: string) => {
     idle.write(`HEAD / HTTP/1.1\r\nHost: ${host}\r\n\r\n`);
@@ -247,7 +235,7 @@ it('names a setting that does not hold, and applies the others', async () => {
   });
 });
 
-it('they hold for requests that wait for the next node, too', async () => {
+it('rejects clients outside allow-from, also while the service has no node', async () => {
   await changeTo(
     'allow-from=192.0.2.0/24',
     isAt('/', {}, ({ status }) => status === 403),

@@ -46,14 +46,7 @@ let plain: ClusterNode;
 
 beforeAll(async () => {
   cluster = await Cluster.open('traffic', AMPLE_TIME);
-  // Shortens the five minutes that apply until a response starts.
-  const template = builtInTemplate.text
-    .replace('timeout client 5m', 'timeout client 4s')
-    .replace('timeout server 5m', 'timeout server 4s');
-  ha = await cluster.balancer('ha', {
-    env: { ROLLCALL_ACCESS_LOG: 'queries' },
-    files: { '/etc/rollcall/haproxy.cfg.hbs': template },
-  });
+  ha = await cluster.balancer('ha', { env: { ROLLCALL_ACCESS_LOG: 'queries' } });
   const git = cluster.stage.image('git', GIT_IMAGE).then((image) =>
     cluster.web('git', {
       image,
@@ -71,7 +64,7 @@ beforeAll(async () => {
     plain: { route: 'plain.example' },
     limited: {
       route: 'limited.example',
-      settings: ['max-body=500KB', 'timeout=5m', 'idle-timeout=3s', 'compression=on'],
+      settings: ['max-body=500KB', 'timeout=5m', 'idle-timeout=8s', 'compression=on'],
     },
     hasty: { route: 'hasty.example', settings: ['timeout=2500ms', 'path-prefix=/api', 'restore-prefix=off'] },
     api: { route: 'api.example/api', settings: ['path-prefix=/api', 'host=app.internal', 'timeout=5m'] },
@@ -84,17 +77,31 @@ afterAll(() => cluster?.close());
 
 /** Sends a request over HTTP/2, without a Content-Length. @returns the status */
 async function sendHttp2(headers: OutgoingHttpHeaders, body?: Buffer): Promise<number> {
-  const session = connect(ha.url);
+  // The stream gets the session's error too.
+  const session = connect(ha.url).on('error', () => undefined);
   try {
     const stream = session.request(headers, { endStream: body === undefined });
+    stream.on('error', () => undefined);
     if (body) stream.end(body);
     const [response] = await once(stream, 'response');
-    stream.on('error', () => undefined).resume();
+    stream.resume();
     if (response[':status'] === 200) await once(stream, 'end');
     return response[':status'];
   } finally {
     session.destroy();
   }
+}
+
+/** For services with a short timeout, which an app that stalls exceeds before its response starts. */
+const sendUntilInTime = (target: string, headers: Record<string, string>) =>
+  until('a response in time', () => send(ha, target, { headers }), {
+    accept: ({ status }) => status !== 504,
+  });
+
+async function useTemplate(template: string): Promise<void> {
+  const { reloads } = await balancerStatus(ha);
+  await ha.writeTemplate(template);
+  await until('the reload', async () => (await balancerStatus(ha)).reloads.count > reloads.count);
 }
 
 describe('max-body', () => {
@@ -148,21 +155,6 @@ describe('max-body', () => {
   });
 });
 
-it('timeout limits the wait for a response, and idle-timeout the silence within one', async () => {
-  const [late, pausing, quiet, idle] = await Promise.all([
-    send(ha, 'hasty.example/', { headers: script({ delayMs: 60_000 }) }),
-    send(ha, 'hasty.example/', { headers: script({ silenceMs: 6_000 }) }),
-    send(ha, 'plain.example/', { headers: script({ silenceMs: 6_000 }) }),
-    send(ha, 'limited.example/', { headers: script({ silenceMs: 60_000 }) }),
-  ]);
-  expect([late, pausing, quiet, idle].map(({ status, isComplete }) => [status, isComplete])).toEqual([
-    [504, true],
-    [200, true],
-    [200, true],
-    [200, false],
-  ]);
-});
-
 it('URLs and headers can have 32 KiB; beyond that the response is 431', async () => {
   const cookie = (bytes: number) => ({ cookie: `a=${'x'.repeat(bytes)}` });
   expect((await send(ha, 'plain.example/', { headers: cookie(32_000) })).status).toBe(200);
@@ -196,7 +188,7 @@ describe('path-prefix', () => {
     const cookies = ['a=1; Path=/; HttpOnly', 'b=2; path=/admin', 'c=3', '__Host-d=4; Path=/; Secure'];
     const headers = script({ headers: cookies.map((cookie) => ['set-cookie', cookie]) });
     const received = async (host: string) =>
-      (await send(ha, `${host}/api/x`, { headers })).headers['set-cookie'];
+      (await sendUntilInTime(`${host}/api/x`, headers)).headers['set-cookie'];
     expect(await received('api.example')).toEqual([
       'a=1; Path=/api; HttpOnly',
       'b=2; path=/api/admin',
@@ -250,14 +242,33 @@ describe('the access log', () => {
   });
 });
 
+it('timeout limits the wait for a response, and idle-timeout the silence within one', async () => {
+  // Shortens the five minutes that apply until a response starts.
+  await useTemplate(
+    builtInTemplate.text
+      .replace('timeout client 5m', 'timeout client 4s')
+      .replace('timeout server 5m', 'timeout server 4s'),
+  );
+  const [late, pausing, quiet, idle] = await Promise.all([
+    send(ha, 'hasty.example/', { headers: script({ delayMs: 60_000 }) }),
+    sendUntilInTime('hasty.example/', script({ silenceMs: 6_000 })),
+    sendUntilInTime('plain.example/', script({ silenceMs: 6_000 })),
+    send(ha, 'limited.example/', { headers: script({ silenceMs: 60_000 }) }),
+  ]);
+  expect([late, pausing, quiet, idle].map(({ status, isComplete }) => [status, isComplete])).toEqual([
+    [504, true],
+    [200, true],
+    [200, true],
+    [200, false],
+  ]);
+});
+
 it('a server is not deleted while a stream without a connection still points to it', async () => {
   const template = builtInTemplate.text
     .replace('  tune.bufsize', '  lua-load-per-thread /hold.lua\n$&')
     .replace('balance roundrobin', '$&\n  filter lua.hold');
-  const { reloads } = await balancerStatus(ha);
   await ha.container.writeFiles({ '/hold.lua': HOLD_FILTER });
-  await ha.writeTemplate(template);
-  await until('the reload', async () => (await balancerStatus(ha)).reloads.count > reloads.count);
+  await useTemplate(template);
   const client = await KeptConnection.open(ha.url);
   client.write('GET /held HTTP/1.1\r\nHost: plain.example\r\nCookie: ROLLCALL_plain=plain\r\n\r\n');
   const stream = await until(

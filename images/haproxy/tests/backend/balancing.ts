@@ -23,6 +23,40 @@ export async function untilServing(ha: Balancer, ...expected: readonly string[])
   );
 }
 
+/** Waits until haproxy.cfg has this server in rotation, which is written some time after HAProxy has it. */
+export async function configServing(ha: Balancer, server: string): Promise<string> {
+  const line = new RegExp(`^ *server ${server} .* cookie ${server}$`, 'm');
+  return await until(`${server} in rotation in haproxy.cfg`, () => ha.config(), {
+    accept: (config) => line.test(config),
+  });
+}
+
+const ROTATION_ATTEMPTS = 3;
+/** How long the status may take to show a change that a request has already met. */
+const STATUS_DELAY_MS = 20_000;
+
+/**
+ * Runs assertions that need every node in rotation. The balancer takes a node out while it stalls, so they are repeated if,
+ * and only if, the balancer has changed HAProxy meanwhile.
+ */
+export async function inSteadyRotation(
+  ha: Balancer,
+  assert: (attempt: number) => Promise<void>,
+): Promise<void> {
+  for (let attempt = 1; ; attempt += 1) {
+    const { runtimeChanges } = await until('no stalled node', () => balancerStatus(ha), {
+      accept: ({ servers }) => servers.every(({ problem }) => problem === undefined),
+    });
+    try {
+      return await assert(attempt);
+    } catch (error) {
+      const hasChanged = async () => (await balancerStatus(ha)).runtimeChanges !== runtimeChanges;
+      if (attempt === ROTATION_ATTEMPTS) throw error;
+      await until('a change', hasChanged, { limitMs: STATUS_DELAY_MS }).catch(() => Promise.reject(error));
+    }
+  }
+}
+
 /** The process ID of the worker that accepts new connections. After a reload, that serves before its master answers again. */
 export async function workerOf(ha: Balancer): Promise<string> {
   return await until(

@@ -1,5 +1,5 @@
 import { connect, type SecureClientSessionOptions } from 'node:http2';
-import type { TLSSocket } from 'node:tls';
+import type { PeerCertificate, TLSSocket } from 'node:tls';
 import type { Balancer } from '@rollcall/testkit';
 
 const TIMEOUT_MS = 60_000;
@@ -27,6 +27,12 @@ export async function requestSecurely(
     return await new Promise((resolve, reject) => {
       session.setTimeout(TIMEOUT_MS, () => reject(new Error(`no response within ${TIMEOUT_MS} ms`)));
       session.on('error', reject);
+      session.on('close', () => reject(new Error('the connection closed before the response was complete')));
+      // A session that is closing has no socket to read the certificate from.
+      let certificate: Partial<PeerCertificate> | null = null;
+      session.on('connect', (_, socket) => {
+        certificate = (socket as TLSSocket).getPeerCertificate();
+      });
       const stream = session.request({ ':path': '/', ':authority': host });
       let status = 0;
       let text = '';
@@ -38,10 +44,17 @@ export async function requestSecurely(
         text += chunk;
       });
       stream.on('error', reject);
+      // An aborted stream also emits `end`, but has an error code by then.
       stream.on('end', () => {
-        const { serialNumber, issuer } = (session.socket as TLSSocket).getPeerCertificate();
-        resolve({ status, text, serial: serialNumber, issuer: String(issuer.CN) });
+        if (status === 0 || stream.rstCode) return;
+        resolve({
+          status,
+          text,
+          serial: certificate?.serialNumber ?? '',
+          issuer: String(certificate?.issuer?.CN),
+        });
       });
+      stream.on('close', () => reject(new Error('the stream closed before the response was complete')));
     });
   } finally {
     session.destroy();

@@ -56,7 +56,7 @@ export async function untilRouted(ha: Balancer, nodes: readonly string[]): Promi
   await until(`routes to ${nodes.join(', ')}`, async () => {
     const { servers, services } = await balancerStatus(ha);
     return nodes.every((name) => {
-      const server = servers.find(({ node, up }) => node === name && up);
+      const server = servers.find(({ node, state, up }) => node === name && state === 'ready' && up);
       return services.some(({ service, routes }) => service === server?.service && routes.length > 0);
     });
   });
