@@ -1,7 +1,7 @@
 import { builtInTemplate } from '@rollcall/haproxy-handler';
 import { type ClusterNode, handlerOptions, until } from '@rollcall/testkit';
 import { expect, it } from 'vitest';
-import { AMPLE_DRAIN, clusterOf, untilInService } from './cluster.ts';
+import { clusterOf, untilInService } from './cluster.ts';
 import { expectLossless, loadWhile } from './load.ts';
 
 const HOUR_MS = 3_600_000;
@@ -30,7 +30,6 @@ Object.defineProperty(performance, 'timeOrigin', { value: timeOrigin + now() - R
 const running = clusterOf('clock-jumps', async (cluster) => {
   const withClock = await handlerOptions(cluster.stage, ['--require=/opt/clock.cjs']);
   const movable = {
-    env: AMPLE_DRAIN,
     files: { ...withClock, '/opt/clock.cjs': CLOCK, [SHIFT_FILE]: '0' },
   };
   const [ha, s1, s2] = await Promise.all([
@@ -44,7 +43,10 @@ const running = clusterOf('clock-jumps', async (cluster) => {
 
 /** @param shiftMs the difference to the true time */
 async function setClock({ container }: ClusterNode, shiftMs: number): Promise<void> {
-  await container.writeFiles({ [SHIFT_FILE]: String(shiftMs) });
+  // The handler reads the file at any moment, so it is replaced atomically.
+  const next = `${SHIFT_FILE}.next`;
+  await container.writeFiles({ [next]: String(shiftMs) });
+  expect(await container.exec(['mv', next, SHIFT_FILE], { user: '0' })).toMatchObject({ exitCode: 0 });
 }
 
 /** When the handler wrote its last line, by its own clock. */
@@ -63,10 +65,12 @@ it.each([
     const name = shiftMs > 0 ? 's3' : 's4';
     const records = await loadWhile([ha], async () => {
       for (const node of [ha, s1]) await setClock(node, shiftMs);
-      const other = await cluster.web(name, { env: AMPLE_DRAIN });
+      const other = await cluster.web(name);
       await untilInService(ha, ['s1', 's2', name]);
       // Its last line is about the node that joined.
-      expect(Math.abs((await lastLineAt(ha)) - Date.now() - shiftMs)).toBeLessThan(HOUR_MS);
+      await until('a line with the shifted time', () => lastLineAt(ha), {
+        accept: (at) => Math.abs(at - Date.now() - shiftMs) < HOUR_MS,
+      });
       expect(await other.container.stop()).toBe(0);
       await untilInService(ha, ['s1', 's2']);
     });
@@ -79,8 +83,8 @@ it('a balancer whose clock is set back after a reload still loads the next templ
   const change = async (mark: string) => {
     const before = await ha.reloads();
     await ha.writeTemplate(`${builtInTemplate.text}# ${mark}\n`);
+    await until(`"${mark}" in haproxy.cfg`, async () => (await ha.config()).includes(`# ${mark}`));
     await until(`the reload for "${mark}"`, async () => (await ha.reloads()) > before);
-    expect(await ha.config()).toContain(`# ${mark}`);
   };
   await setClock(ha, 24 * HOUR_MS);
   await change('before the jump');

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { type Balancer, Cluster, until } from '@rollcall/testkit';
+import { AMPLE_TIME, type Balancer, Cluster, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, beforeEach } from 'vitest';
 
 /**
@@ -15,7 +15,7 @@ export function clusterOf<T>(
   let cluster: Cluster;
   let started: T;
   beforeAll(async () => {
-    cluster = await Cluster.open(name);
+    cluster = await Cluster.open(name, AMPLE_TIME);
     started = await start(cluster);
   });
   beforeEach(({ onTestFailed }) => {
@@ -24,9 +24,6 @@ export function clusterOf<T>(
   afterAll(() => cluster?.close());
   return () => ({ ...started, cluster });
 }
-
-/** For nodes that are stopped under load: on a busy machine the default may be too short and cut requests. */
-export const AMPLE_DRAIN = { ROLLCALL_DRAIN_SECONDS: '40' };
 
 /** The nodes that a balancer lists, by where it lists them. */
 async function listings(balancer: Balancer) {

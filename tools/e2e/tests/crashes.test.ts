@@ -52,14 +52,15 @@ describe('a service that keeps crashing', () => {
     const { cluster, ha } = running();
     const crashing = await cluster.web('crashing', { env: { ROLLCALL_COMMAND: 'false' } });
 
-    const status = await until('the app of "crashing" to back off', () => crashing.status(), {
-      accept: (seen) => seen?.services.find(({ name }) => name === 'app')?.held === true,
+    await until('the app of "crashing" to back off', async () => {
+      const { services = [], problem } = (await crashing.status()) ?? {};
+      const service = (name: string) => services.find((each) => each.name === name);
+      expect(service('app')).toMatchObject({ held: true });
+      expect(problem).toMatch(/app/);
+      expect(['serf', 'handler'].map(service)).toMatchObject([{ up: true }, { up: true }]);
+      return true;
     });
 
-    expect(status.problem).toMatch(/app/);
-    for (const service of ['serf', 'handler']) {
-      expect(status.services.find(({ name }) => name === service)).toMatchObject({ up: true });
-    }
     await untilInService(ha, ['s1', 's2']);
     expect(await crashing.container.stop()).toBe(0);
   });

@@ -1,6 +1,6 @@
 import { type Balancer, type ClusterNode, request, until } from '@rollcall/testkit';
 import { describe, expect, it } from 'vitest';
-import { AMPLE_DRAIN, clusterOf, cookieFor, untilInService } from './cluster.ts';
+import { clusterOf, cookieFor, untilInService } from './cluster.ts';
 import { expectLossless, loadWhile } from './load.ts';
 
 const running = clusterOf('drain', async (cluster) => {
@@ -12,7 +12,7 @@ const running = clusterOf('drain', async (cluster) => {
 /** Adds a node to s1, which runs during all tests. */
 async function addNode(name: string, env: Record<string, string> = {}) {
   const { cluster, ha, ha2 } = running();
-  const node = await cluster.web(name, { env: { ...AMPLE_DRAIN, ...env } });
+  const node = await cluster.web(name, { env });
   for (const each of [ha, ha2]) await untilInService(each, ['s1', name]);
   return node;
 }
@@ -54,14 +54,6 @@ describe('docker stop of a node', () => {
     expect(log.map(({ msg }) => msg)).toContain('no more requests are in flight');
   });
 
-  it('ends at once when nothing is in flight', async () => {
-    const s2 = await addNode('s2', { ROLLCALL_DRAIN_SECONDS: '3600' });
-    expect(await s2.container.stop({ timeoutSeconds: 3_600 })).toBe(0);
-    expect((await s2.container.logsJson('handler')).map(({ msg }) => msg)).toContain(
-      'no more requests are in flight',
-    );
-  });
-
   it('moves clients with a cookie to another node', async () => {
     const { ha } = running();
     const s2 = await addNode('s2');
@@ -78,30 +70,37 @@ describe('docker stop of a node', () => {
     const { ha, ha2 } = running();
     const s2 = await addNode('s2', { ROLLCALL_DRAIN_SECONDS: '15' });
     const cookie = await cookieFor(ha, 's2');
-    const endless = request(`${ha.url}/events`, { headers: { cookie }, limitMs: 300_000 });
+    const endless = request(`${ha.url}/events`, { headers: { cookie }, limitMs: 300_000 }).then(
+      (answer) => answer.text(),
+      String,
+    );
     await untilInFlight(ha, 's2', 1);
     // Its agent runs on: a balancer that counts as failed is not waited for.
     await ha2.signalService('handler', 'p');
     const records = await loadWhile([ha], async () => {
       expect(await s2.container.stop(), await s2.container.logs()).toBe(0);
-    });
-    await ha2.signalService('handler', 'c');
+    }).finally(() => ha2.signalService('handler', 'c'));
 
     expectLossless(records);
     // The demo app ends its streams on SIGTERM.
-    expect((await endless).text()).toContain('"host":"s2"');
+    expect(await endless).toContain('"host":"s2"');
     expect(await cutAt(s2)).toEqual({ ha: 1, ha2: 'unknown' });
     await untilInService(ha2, ['s1']);
   });
 });
 
-it('all balancers use the same cookies', async () => {
+it('all balancers use the same cookies, and a node with nothing in flight stops at once', async () => {
   const { ha, ha2 } = running();
-  await addNode('s2');
+  const s2 = await addNode('s2', { ROLLCALL_DRAIN_SECONDS: '3600' });
   for (const node of ['s1', 's2']) {
     const cookie = await cookieFor(ha, node);
     for (const balancer of [ha, ha2]) {
       expect((await balancer.get('/', { headers: { cookie } })).json()).toMatchObject({ host: node });
     }
   }
+
+  expect(await s2.container.stop({ timeoutSeconds: 3_600 })).toBe(0);
+  expect((await s2.container.logsJson('handler')).map(({ msg }) => msg)).toContain(
+    'no more requests are in flight',
+  );
 });

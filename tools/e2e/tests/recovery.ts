@@ -11,9 +11,6 @@ export async function untilRecovered(balancer: Balancer, nodes: readonly Cluster
   );
 }
 
-/** A busy agent may need eight times as long as usual to detect a failure, and retries a failed member every 5 s. */
-const SEEN_LIMIT_MS = 100_000;
-
 /** Waits until a node sees each of the others with this status. */
 export async function untilSeen(
   node: ClusterNode,
@@ -22,7 +19,6 @@ export async function untilSeen(
 ): Promise<void> {
   const names = others.map(({ name }) => name);
   await until(`${names.join(', ')} ${status} for ${node.name}`, () => node.status(), {
-    limitMs: SEEN_LIMIT_MS,
     accept: (seen) =>
       names.every((name) => seen?.members.some((member) => member.name === name && member.status === status)),
   });

@@ -1,6 +1,6 @@
 import { until } from '@rollcall/testkit';
 import { afterEach, expect, it } from 'vitest';
-import { AMPLE_DRAIN, clusterOf, cookieFor, untilInService } from './cluster.ts';
+import { clusterOf, cookieFor, untilInService } from './cluster.ts';
 import { expectLossless, loadWhile } from './load.ts';
 import { serviceExits, untilRecovered, untilSeen } from './recovery.ts';
 
@@ -53,20 +53,20 @@ it('a paused node leaves the rotation, and returns when it continues', async () 
 it('a paused balancer answers when it continues', async () => {
   const { ha, s1, s2 } = running();
   await ha.container.pause();
-  const waiting = ha.get('/', { limitMs: 120_000 });
+  const waiting = ha.get('/', { limitMs: 600_000 }).then(({ status }) => status, String);
   try {
     for (const node of [s1, s2]) await untilSeen(node, [ha], 'failed');
   } finally {
     await ha.container.unpause();
   }
-  expect((await waiting).status).toBe(200);
+  expect(await waiting).toBe(200);
 });
 
 it('nodes join and leave while a balancer cannot write files, which follow when there is room', async () => {
   const { cluster, ha } = running();
   for (const folder of FOLDERS) await ha.container.exec(['sh', '-c', `cat /dev/zero > ${folder}/.filler`]);
 
-  const [s3, s4] = await Promise.all([cluster.web('s3', { env: AMPLE_DRAIN }), cluster.web('s4')]);
+  const [s3, s4] = await Promise.all([cluster.web('s3'), cluster.web('s4')]);
   await until('s3 and s4 to serve', async () => (await ha.answering(4)).join() === 's1,s2,s3,s4');
   await until('the problem in the status', () => ha.status(), {
     accept: (seen) => /\/nodes.*no space/.test(seen?.problem ?? ''),
