@@ -1,10 +1,11 @@
-import { execFile } from 'node:child_process';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { request, Stage, type TestContainer, until } from '../src/index.ts';
 import { OWNER_LABEL, STAGE_LABEL } from '../src/labels.ts';
+import { ownerOf } from '../src/owner.ts';
 
 const SERVER = `
   const http = require('node:http');
@@ -81,7 +82,9 @@ describe('a stage', () => {
   });
 
   it('returns the logs of both streams, and the JSON lines of a service', async () => {
-    expect(await web.logs()).toContain('to the other stream\n');
+    await until('both lines', () => web.logs(), {
+      accept: (logs) => logs.includes('to the other stream\n') && logs.includes('"hello"}\n'),
+    });
     expect(await web.logsJson('web')).toEqual([{ service: 'web', said: 'hello' }]);
     expect(await web.logsJson('other')).toEqual([]);
   });
@@ -135,17 +138,22 @@ describe('what a stage made', () => {
 
   it('is removed by the next stages when its process was killed, even if they open at the same time', async () => {
     const { docker } = await Stage.open('testkit');
-    // A process that has ended by the time its number is known here.
-    const { stdout: dead } = await promisify(execFile)(process.execPath, ['-p', 'process.pid']);
-    const { hostname } = await import('node:os');
-    const Labels = { [STAGE_LABEL]: 'testkit-dead', [OWNER_LABEL]: `${dead.trim()}.1@${hostname()}` };
+    // The owner lives until everything is created, as the stages of other test files remove leftovers at any moment.
+    const owner = spawn('sleep', ['600']);
+    onTestFinished(() => void owner.kill());
+    await once(owner, 'spawn');
+    const Labels = { [STAGE_LABEL]: 'testkit-dead', [OWNER_LABEL]: ownerOf(owner.pid ?? 0) };
     const left = await docker.createContainer({ Image: 'rollcall/os', Cmd: ['true'], Labels });
-
     const { Id } = await left.commit();
+    owner.kill('SIGKILL');
+    await once(owner, 'exit');
 
     await Promise.all(Array.from({ length: 4 }, () => Stage.open('testkit')));
 
-    await expect(left.inspect()).rejects.toThrow('No such container');
+    // A stage does not wait for a removal that another test file has begun.
+    await until('the container to be gone', () => left.inspect().then(({ State }) => State.Status, String), {
+      accept: (seen) => seen.includes('No such container'),
+    });
     await expect(docker.getImage(Id).inspect()).rejects.toThrow(/no such image/i);
   });
 });
