@@ -2,8 +2,8 @@ import { AMPLE_TIME, Stage, type TestContainer, until } from '@rollcall/testkit'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 /**
- * Fails to load while /tmp/broken exists. With /tmp/slow it loads only when /tmp/go exists. Logs its drain, and does not
- * end while /tmp/slow-end exists.
+ * Fails to load while /tmp/broken exists. With /tmp/slow it loads only when /tmp/go exists. Logs its drain, and with
+ * /tmp/slow-end it ends only when /tmp/end exists.
  */
 const ROLE = `
 import { existsSync, writeFileSync } from 'node:fs';
@@ -23,13 +23,21 @@ export default defineHandler({
     drain: async () => log.info('the role drains'),
     undrain: async () => undefined,
     close: async () => {
-      while (existsSync('/tmp/slow-end')) await sleep(10);
+      while (existsSync('/tmp/slow-end') && !existsSync('/tmp/end')) await sleep(10);
     },
   }),
 });
 `;
 
 const HANDLER = '/run/rollcall/scandir/handler';
+
+/** Not by `exec`, whose result the engine discards when the container exits because of the file. */
+const createFile = (container: TestContainer, path: string) => container.writeFiles({ [path]: '' });
+
+const untilRunning = (container: TestContainer) =>
+  until('the handler and the agent to run', () => container.logs(), {
+    accept: (logs) => logs.includes('"started"') && logs.includes('connected to the Serf agent'),
+  });
 
 let stage: Stage;
 let node: TestContainer;
@@ -40,7 +48,7 @@ beforeAll(async () => {
     env: { ...AMPLE_TIME, ROLLCALL_DRAIN_SECONDS: '600' },
     files: { '/opt/rollcall/role/index.js': ROLE },
   });
-  await until('the handler to run', async () => (await node.logs()).includes('"started"'));
+  await untilRunning(node);
 });
 afterAll(() => stage.close());
 
@@ -59,16 +67,13 @@ it('a handler that cannot start on a running node is restarted, and the other se
 it('a stop during the load of the role still drains it', async () => {
   await node.exec(['touch', '/tmp/slow']);
   await node.exec(['s6-svc', '-k', HANDLER]);
-  await until(
-    'the next handler to load the role',
-    async () => (await node.exec(['test', '-e', '/tmp/loading'])).exitCode === 0,
-  );
+  await until('the next handler to load the role', () => node.readFile('/tmp/loading'));
   const stopped = node.stop({ timeoutSeconds: 900 });
   await until('the handler to be stopped', async () => {
     const { stdout } = await node.exec(['s6-svstat', '-o', 'wantedup', HANDLER]);
     return stdout.trim() === 'false';
   });
-  await node.exec(['touch', '/tmp/go']);
+  await createFile(node, '/tmp/go');
   expect(await stopped).toBe(0);
   expect(await node.logs()).toContain('the role drains');
 });
@@ -78,10 +83,9 @@ describe('a handler that has not ended with the time of its drain', () => {
     const slow = await stage.run({
       image: 'rollcall/base',
       env: { ROLLCALL_DRAIN_SECONDS: '1', ROLLCALL_STOP_SECONDS: stopSeconds },
-      files: { '/opt/rollcall/role/index.js': ROLE },
+      files: { '/opt/rollcall/role/index.js': ROLE, '/tmp/slow-end': '' },
     });
-    await until('the agent to run', async () => (await slow.logs()).includes('connected to the Serf agent'));
-    await slow.exec(['touch', '/tmp/slow-end']);
+    await untilRunning(slow);
     return slow;
   }
 
@@ -89,7 +93,7 @@ describe('a handler that has not ended with the time of its drain', () => {
     const slow = await startSlowToEnd('600');
     const stopped = slow.stop({ timeoutSeconds: 900 });
     await until('the agent to end', async () => (await slow.logs()).includes('Gracefully shutting down'));
-    await slow.exec(['rm', '/tmp/slow-end']);
+    await createFile(slow, '/tmp/end');
     expect(await stopped, await slow.logs()).toBe(0);
   });
 

@@ -20,7 +20,10 @@ async function openTogether(...names: string[]) {
   const [first = ''] = names;
   const seeds = [agents.gossipAddress(first)];
   const clusters = names.map((name, index) => agents.cluster(name, { seeds, tags: backend(3000 + index) }));
-  for (const cluster of clusters) await untilAlive(cluster, names);
+  for (const cluster of clusters) {
+    await untilAlive(cluster, names);
+    await until('the tags of all members', () => names.every((name) => tagsOf(cluster, name)));
+  }
   return clusters;
 }
 
@@ -135,7 +138,7 @@ test('a node without other members rejoins at their last known addresses', async
   await untilAlive(a, ['a', 'b']);
 });
 
-test('a listener that throws does not stop later views', async () => {
+test('a listener that throws does not stop later views, and a node that closes its connection stays a member', async () => {
   const [a, b] = await openTogether('a', 'b');
   if (!a) throw new Error('the cluster is missing');
   a.prependListener('view', () => {
@@ -145,15 +148,12 @@ test('a listener that throws does not stop later views', async () => {
   await until('new tags', () => isDeepStrictEqual(tagsOf(a, 'b'), backend(6000)));
   await b?.setTags(backend(6001));
   await until('newer tags', () => isDeepStrictEqual(tagsOf(a, 'b'), backend(6001)));
-});
 
-test('closing the connection to the cluster leaves the node a member', async () => {
-  const [a, b] = await openTogether('a', 'b');
   await b?.close();
   await expect(b?.setTags(backend(1))).rejects.toMatchObject({ code: 'ROOM_CLOSED' });
   const members = await (await agents.client('a')).members();
   expect(members.map(({ Name, Status }) => `${Name} ${Status}`).sort()).toEqual(['a alive', 'b alive']);
-  expect(a && alive(a)).toEqual(['a', 'b']);
+  expect(alive(a)).toEqual(['a', 'b']);
 });
 
 test('members with invalid names or tags are refused, and all others are listed', async () => {
@@ -185,6 +185,8 @@ test('members with invalid names or tags are refused, and all others are listed'
   });
   const b = agents.cluster('b', { tags: backend(2) });
   await until('all members', () => alive(a).length === names.length && alive(b).length === names.length);
+  // a may have joined b before b had its tags.
+  await until('the tags of a and b', () => tagsOf(a, 'a') && tagsOf(a, 'b'));
 
   const refusals = (a.view()?.members ?? []).map((one) => [
     one.name,

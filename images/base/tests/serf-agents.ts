@@ -88,12 +88,12 @@ export class SerfAgents {
 
   /** Kills the agent; it stays down. */
   async kill(service: string): Promise<void> {
-    await this.#control('-Ok', service);
+    await this.#kill('-Ok', service);
   }
 
   /** Kills the agent; s6 restarts it. */
   async crash(service: string): Promise<void> {
-    await this.#control('-k', service);
+    await this.#kill('-k', service);
   }
 
   /** The cluster as this agent's node sees it. Closed with the agents. */
@@ -126,6 +126,13 @@ export class SerfAgents {
   async close(): Promise<void> {
     await Promise.all(this.#open.splice(0).map((item) => item.close()));
     await this.#stage.close();
+  }
+
+  /** Resolves when the process is gone: `s6-svc` exits before s6 has sent the signal. */
+  async #kill(option: string, service: string): Promise<void> {
+    const client = await this.client(service);
+    await this.#control(option, service);
+    await client.closed;
   }
 
   async #control(option: string, service: string): Promise<void> {

@@ -1,6 +1,6 @@
 import { AMPLE_TIME, Stage, type TestContainer, until } from '@rollcall/testkit';
 import fc from 'fast-check';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { type Configured, testRoleImage } from './test-role/image.ts';
 import { startReport, statuses } from './test-role/reports.ts';
 
@@ -135,6 +135,7 @@ describe('a command line in a variable', () => {
       image,
       env: { TEST_COMMAND: `node /opt/test/service.js 'a "b' c\\ d` },
     });
+    onTestFinished(() => container.kill());
     expect((await startReport(container, 'from-variable')).args).toEqual(['a "b', 'c d']);
   });
 

@@ -1,11 +1,11 @@
 import { AMPLE_TIME, Stage, until } from '@rollcall/testkit';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterEach, beforeAll, expect, it } from 'vitest';
 
 let stage: Stage;
 beforeAll(async () => {
   stage = await Stage.open('several-networks');
 });
-afterAll(() => stage.close());
+afterEach(() => stage.close());
 
 const SEED = 'the-seed';
 

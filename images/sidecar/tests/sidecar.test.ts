@@ -1,9 +1,10 @@
 import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
+import { setTimeout as pause } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { AMPLE_TIME, type Balancer, Cluster, type TestContainer, until } from '@rollcall/testkit';
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { UNAWARE_APP } from './unaware-app.ts';
 
 /** The tests build on each other: each starts from the state that the previous one left. */
@@ -83,6 +84,7 @@ describe('a sidecar', () => {
 
   it("exits when the app's container ends, logs the reason, and can be restarted after it", async () => {
     await app.kill();
+    await app.waitForExit();
     await sidecar.waitForExit();
     expect(await sidecar.logs()).toContain("the app's container has stopped");
     await untilServing('s1');
@@ -92,12 +94,18 @@ describe('a sidecar', () => {
   });
 
   it('drains when it is stopped, and no request is lost', async () => {
-    const slow = text(await until('a slow answer of the app', slowAnswer));
+    const slow = text(await until('a slow answer of the app', slowAnswer)).catch(String);
     const outcomes: string[] = [];
     let isOver = false;
     const load = (async () => {
-      while (!isOver) outcomes.push(await ha.get().then(({ status }) => `status ${status}`, String));
+      while (!isOver) {
+        outcomes.push(await ha.get().then(({ status }) => `status ${status}`, String));
+        await pause(10);
+      }
     })();
+    onTestFinished(() => {
+      isOver = true;
+    });
     await until('requests to come', () => outcomes.length > 20);
     expect(await sidecar.stop()).toBe(0);
     const enough = outcomes.length + 20;

@@ -9,7 +9,7 @@ import {
   type TestContainer,
   until,
 } from '@rollcall/testkit';
-import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from 'vitest';
 
 /** Added to the site in examples/static. */
 const PAGES = {
@@ -115,6 +115,7 @@ it('serves changes in the folder', async () => {
 
 it('is not ready without a page at /, and reports the reason', async () => {
   const empty = await stage.run({ image: 'rollcall/static', tmpfs: { '/srv/www': '' } });
+  onTestFinished(() => empty.kill());
   const status = await until("the check's result", () => statusOf(empty), {
     accept: ({ problem }) => problem?.includes('GET / responded with') === true,
   });

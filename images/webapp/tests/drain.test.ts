@@ -31,7 +31,7 @@ export default defineHandler({
 
 interface Status {
   phase: string;
-  members: { name: string; status: string }[];
+  members: { name: string; status: string; role?: string }[];
   /** Null until the role has started. */
   roleStatus: { state: string; drain?: { askedAt: string; balancers: object[] } } | null;
 }
@@ -64,10 +64,11 @@ describe('a web node', () => {
       env: { ...AMPLE_TIME, ...env },
       ports: [3000],
     });
-    await until(`${name} to be ready and see ha`, () => statusOf(node), {
+    // The node can join ha before ha has announced its role.
+    await until(`${name} to be ready and see ha as a balancer`, () => statusOf(node), {
       accept: ({ members, roleStatus }) =>
         roleStatus?.state === 'ready' &&
-        members.some(({ name, status }) => name === 'ha' && status === 'alive'),
+        members.some(({ name, status, role }) => name === 'ha' && status === 'alive' && role === 'balancer'),
     });
   }
 

@@ -1,5 +1,5 @@
 import { AMPLE_TIME, Stage, type TestContainer, until } from '@rollcall/testkit';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterEach, beforeAll, expect, it } from 'vitest';
 
 /** Answers its check with 503 until /tmp/ready exists. */
 const APP = `
@@ -13,7 +13,7 @@ let stage: Stage;
 beforeAll(async () => {
   stage = await Stage.open('readiness');
 });
-afterAll(() => stage.close());
+afterEach(() => stage.close());
 
 const ownApp = (env: Record<string, string>) =>
   stage.run({

@@ -1,5 +1,5 @@
 import { type ContainerOptions, request, Stage, type TestContainer, until } from '@rollcall/testkit';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 
 /** The handler gets no further than this: an app that runs has not waited for it. */
 const ROLE = `
@@ -14,7 +14,7 @@ let stage: Stage;
 beforeAll(async () => {
   stage = await Stage.open('start');
 });
-afterAll(() => stage.close());
+afterEach(() => stage.close());
 
 const optionsFor = ({ files, ...more }: Partial<ContainerOptions>): ContainerOptions => ({
   image: 'rollcall/webapp',
@@ -22,8 +22,7 @@ const optionsFor = ({ files, ...more }: Partial<ContainerOptions>): ContainerOpt
   ...more,
 });
 
-const exists = async (node: TestContainer, path: string) =>
-  (await node.exec(['test', '-e', path])).exitCode === 0;
+const exists = async (node: TestContainer, path: string) => (await node.readFile(path)) !== undefined;
 
 async function expectToWait(node: TestContainer): Promise<void> {
   await until('the handler to run', () => exists(node, '/tmp/handler-runs'));
