@@ -16,8 +16,8 @@ const result: Result = {
 
 it('shows every table with the command, the day and the machine, and says a missed goal plainly', () => {
   const text = page([result], new Map([['change', 'What one change costs.']]));
-  expect(text).toContain('| 1,000 servers | 5 ms |     7 ms | **missed** |');
-  expect(text).toContain('- 1,000 servers: HAProxy\n');
+  expect(text).toContain('| 1,000 servers | 5 ms |     7 ms | **missed** (1) |');
+  expect(text).toContain('1. HAProxy\n');
   expect(text).toContain(
     '`npm run bench -- change`, 2026-01-02, on 2 cores, 24 GiB, Linux 6.1, Docker 20.10, Node 20.19.0.',
   );

@@ -35,18 +35,19 @@ function section(
 }
 
 function goalLines(goals: readonly Goal[]): string[] {
-  const reasons = goals.flatMap(({ what, reason }) => (reason === undefined ? [] : `${what}: ${reason}`));
+  const reasons = [...new Set(goals.flatMap(({ reason }) => reason ?? []))];
+  const note = (reason?: string) => (reason === undefined ? '' : ` (${reasons.indexOf(reason) + 1})`);
   const table = markdownTable({
     columns: ['what', 'goal', 'measured', ''],
-    rows: goals.map(({ what, goal, measured, isMet }) => [
+    rows: goals.map(({ what, goal, measured, isMet, reason }) => [
       what,
       goal,
       measured,
-      isMet ? 'met' : '**missed**',
+      isMet ? 'met' : `**missed**${note(reason)}`,
     ]),
   });
-  return [table, '', ...list('Known causes of the missed goals:', reasons)];
+  return [table, '', ...list('Known causes of the missed goals:', reasons, (index) => `${index + 1}.`)];
 }
 
-const list = (title: string, items: readonly string[]) =>
-  items.length > 0 ? [`${title}\n`, ...items.map((item) => `- ${item}`), ''] : [];
+const list = (title: string, items: readonly string[], marker = (_index: number) => '-') =>
+  items.length > 0 ? [`${title}\n`, ...items.map((item, index) => `${marker(index)} ${item}`), ''] : [];

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { rollcall } from '../../cli.ts';
 import type { Host } from '../../host.ts';
 import { EXIT } from '../../model/errors.ts';
-import type { HelpPage } from '../../output/help-text.ts';
+import type { HelpEntry, HelpPage } from '../../output/help-text.ts';
 import { COMMAND } from '../../output/text.ts';
 import { commands } from '../index.ts';
 import { commandName } from './command.ts';
@@ -83,17 +83,35 @@ function prose(text: string): string {
   return text.replace(/`[^`]*`|(\*\.HOST|--[a-z][a-z-]*)/g, (all, bare) => (bare ? `\`${bare}\`` : all));
 }
 
+function entryTable(heading: string, entries: readonly HelpEntry[]): string {
+  return markdownTable(
+    heading,
+    entries.map(({ term, text }) => [`\`${term}\``, prose(text)]),
+  );
+}
+
+const isSame = (one: HelpEntry) => (other: HelpEntry) => one.term === other.term && one.text === other.text;
+
+/** The options that at least four commands have. The reference describes them once. */
+const sharedOptions = commands
+  .flatMap((command) => commandHelp(command).sections.flatMap(({ entries }) => entries))
+  .filter(
+    (entry, index, all) => all.findIndex(isSame(entry)) === index && all.filter(isSame(entry)).length >= 4,
+  );
+
 function markdownPage({ usage, paragraphs, sections, examples }: HelpPage): string[] {
+  const isShared = (entry: HelpEntry) => sharedOptions.some(isSame(entry));
+  const shared = sections.flatMap(({ entries }) => entries.filter(isShared));
+  const names = shared.map(({ term }) => `\`${/--[a-z-]+/.exec(term)?.[0]}\``);
   return [
     `\`${usage}\``,
     ...paragraphs.map(prose),
     ['```sh', ...examples.map(([comment, line]) => `# ${comment}\n${line}`), '```'].join('\n'),
-    ...sections.map(({ heading, entries }) =>
-      markdownTable(
-        heading,
-        entries.map(({ term, text }) => [`\`${term}\``, prose(text)]),
-      ),
-    ),
+    ...sections.flatMap(({ heading, entries }) => {
+      const own = entries.filter((entry) => !isShared(entry));
+      return own.length > 0 ? entryTable(heading, own) : [];
+    }),
+    ...(names.length > 0 ? [`[Shared options](#shared-options): ${names.join(', ')}`] : []),
   ];
 }
 
@@ -116,6 +134,8 @@ it('docs/reference/cli.md matches the command definitions', async () => {
       `## rollcall ${commandName(command)}`,
       ...markdownPage(commandHelp(command)),
     ]),
+    '## Shared options',
+    entryTable('Option', sharedOptions),
     '## Exit codes',
     markdownTable('Code', exitCodes),
   ];
