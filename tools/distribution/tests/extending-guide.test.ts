@@ -1,16 +1,12 @@
-import { execFile } from 'node:child_process';
-import { mkdir, readdir, readFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { Stage, threeFreePorts, withPackages } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { commandsBelow, commandsOf } from './guide.ts';
 import { randomLetters, removeNamed, withName } from './named.ts';
 import { workspace } from './packed.ts';
 import { Terminal } from './terminal.ts';
-
-/** Not copied: history, engine, caches. */
-const EXCLUDED = ['.git', '.nx', '.rollcall'];
+import { copyWorkspace } from './workspace-copy.ts';
 
 /** Debian's nginx with its welcome page. */
 const NGINX = `${withPackages(['nginx-light'])}
@@ -29,7 +25,8 @@ let terminal: Terminal;
 beforeAll(async () => {
   stage = await Stage.open('extending-guide');
   page = await pageWith(await stage.image('nginx', NGINX));
-  terminal = await Terminal.open(await copyOfWorkspace());
+  terminal = await Terminal.open(await copyWorkspace(stage));
+  await lintOnlyNewTypes();
 }, 600_000);
 
 afterAll(async () => {
@@ -41,29 +38,40 @@ afterAll(async () => {
 async function pageWith(nginx: string): Promise<string> {
   const text = await readFile(join(workspace, 'docs/guides/node-types.md'), 'utf8');
   const [http, stats, tcp] = await threeFreePorts();
-  return text
-    .replaceAll(/\b(shop|parrot)(?=\d*\b)/g, `$1${own}`)
-    .replaceAll('8090', http)
-    .replaceAll('1946', stats)
-    .replaceAll('7000', tcp)
-    .replaceAll(/ nginx$/gm, ` ${nginx}`);
+  return (
+    text
+      .replaceAll(/\b(shop|parrot)(?=\d*\b)/g, `$1${own}`)
+      .replaceAll('8090', http)
+      .replaceAll('1946', stats)
+      .replaceAll('7000', tcp)
+      .replaceAll(/ nginx$/gm, ` ${nginx}`)
+      // In a clone, npx takes longer than most commands, so only the first `up` uses it.
+      .replaceAll(/^npx rollcall (?!up .*--http)/gm, 'node bin/rollcall.js ')
+  );
 }
 
-/** Copies the workspace, installed and built. @returns the folder */
-async function copyOfWorkspace(): Promise<string> {
-  const folder = join(await stage.folder(), 'rollcall');
-  await mkdir(folder);
-  const entries = (await readdir(workspace)).filter((name) => !EXCLUDED.includes(name));
-  await promisify(execFile)('cp', ['-a', ...entries.map((name) => join(workspace, name)), folder]);
-  return folder;
+/** CI lints the rest of the workspace. */
+async function lintOnlyNewTypes(): Promise<void> {
+  const projects = ['shop', 'parrot'].flatMap((name) => [
+    `images/${name}${own}`,
+    `packages/${name}${own}-handler`,
+  ]);
+  const file = join(terminal.folder, 'package.json');
+  const narrowed = (await readFile(file, 'utf8'))
+    .replace(/(?<="lint": "biome [^&]*) \.(?= &&)/, ` tsconfig.json ${projects.join(' ')}`)
+    .replace(/(?<=&& knip)/, projects.map((project) => ` --workspace ${project}`).join(''));
+  await writeFile(file, narrowed);
+}
+
+function optionsFor(line: string): string {
+  // The workspace is built already, and other tests are using its images.
+  if (line.startsWith('npx nx run-many ')) return ' --exclude-task-dependencies';
+  return /rollcall(\.js)? (up|add) /.test(line) ? ' --ready-limit 600' : '';
 }
 
 /** Runs the commands that the page shows below a heading. */
 async function follow(heading: string): Promise<void> {
-  for (const command of commandsBelow(page, heading)) {
-    const waits = /^npx rollcall (up|add) /.test(command.line);
-    await terminal.type(command, waits ? ' --ready-limit 600' : '');
-  }
+  for (const command of commandsBelow(page, heading)) await terminal.type(command, optionsFor(command.line));
 }
 
 test(

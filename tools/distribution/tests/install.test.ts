@@ -1,4 +1,4 @@
-import { mkdir, readdir, readFile } from 'node:fs/promises';
+import { cp, mkdir, readdir, readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { outerEnvironment, Stage } from '@rollcall/testkit';
@@ -33,11 +33,17 @@ beforeAll(async () => {
   for (const name of IMAGES) await host.publish(`rollcall/${name}`, version);
   const home = join(await stage.folder(), 'home');
   await mkdir(home);
+  // The package is assembled from the bundles that Nx has already built from the same sources.
+  const nx = await stage.folder();
+  await cp(join(workspace, '.nx'), nx, { recursive: true });
   user = await Terminal.open(home, {
     HOME: home,
     PATH: `${home}/npm/bin:${outerEnvironment()['PATH']}`,
     npm_config_prefix: join(home, 'npm'),
     npm_config_cache: process.env['npm_config_cache'] ?? join(homedir(), '.npm'),
+    npm_config_prefer_offline: 'true',
+    NX_CACHE_DIRECTORY: join(nx, 'cache'),
+    NX_WORKSPACE_DATA_DIRECTORY: join(nx, 'workspace-data'),
     DOCKER_HOST: host.engine,
     ROLLCALL_REGISTRY: host.registry,
   });
@@ -62,7 +68,7 @@ async function installWith(given: string): Promise<void> {
 /** Runs the two after it. @param settings variables, as a shell takes them before a command */
 async function serve(settings = ''): Promise<void> {
   const [, up, ask = ''] = first;
-  await user.type({ line: `${settings}${up} --bind 0.0.0.0 --ready-limit 600`, answer: undefined });
+  await user.type({ line: `${settings}${up} --nodes 1 --bind 0.0.0.0 --ready-limit 600`, answer: undefined });
   await user.type({ line: ask.replace(/http\S+/, host.url), answer: '"host":' });
 }
 

@@ -9,6 +9,7 @@ import { randomLetters, removeNamed } from './named.ts';
 import { type PackedPackage, readPacked, workspace } from './packed.ts';
 import { reachableSources } from './reachable.ts';
 import { Terminal } from './terminal.ts';
+import { copyWorkspace } from './workspace-copy.ts';
 
 /** The packages are ES modules: CommonJS and older module resolutions are not supported. */
 const SUPPORTED = ['node16-esm', 'bundler'];
@@ -32,7 +33,7 @@ beforeAll(async () => {
   const folder = await stage.folder();
   page = await uniquePage();
   packed = join(folder, 'packed');
-  clone = await Terminal.open(workspace, { PACKED: packed });
+  clone = await Terminal.open(await copyWorkspace(stage), { PACKED: packed });
   consumer = await Terminal.open(join(folder, 'greeter'), { PACKED: packed });
 });
 afterAll(async () => {

@@ -1,15 +1,22 @@
 import { exec } from 'node:child_process';
-import { mkdtemp, readdir, readFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { outerEnvironment } from '@rollcall/testkit';
-import { expect, test } from 'vitest';
-import { workspace } from './packed.ts';
+import { outerEnvironment, Stage } from '@rollcall/testkit';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { copyWorkspace } from './workspace-copy.ts';
+
+let stage: Stage;
+let workspace: string;
+beforeAll(async () => {
+  stage = await Stage.open('release');
+  workspace = await copyWorkspace(stage);
+});
+afterAll(() => stage?.close());
 
 /** @returns the output. It goes to a file, as Nx exits before a pipe has its last lines. */
 async function dryRun(specifier: string): Promise<string> {
-  const output = join(await mkdtemp(join(tmpdir(), 'release-')), 'output');
+  const output = join(await stage.folder(), 'output');
   await promisify(exec)(`npx nx release ${specifier} --dry-run --skip-publish > ${output} 2>&1`, {
     cwd: workspace,
     env: { ...outerEnvironment(), NX_TUI: 'false' },

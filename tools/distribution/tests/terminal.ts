@@ -16,7 +16,6 @@ export class Terminal {
   /** Every line that was run. */
   readonly typed: string[] = [];
   readonly #environment: Record<string, string>;
-  #evals = '';
 
   /** @param environment added to a terminal's environment and the engine of the tests */
   static async open(folder: string, environment: Readonly<Record<string, string>> = {}): Promise<Terminal> {
@@ -64,9 +63,15 @@ export class Terminal {
 
   /** @returns what it prints on stdout */
   async run(line: string): Promise<string> {
-    // It sets variables of the shell: the later shells need them, too.
-    if (line.startsWith('eval ')) this.#evals += `${line}\n`;
-    const { stdout } = await promisify(exec)(`${this.#evals}${line}`, {
+    if (!line.startsWith('eval ')) return await this.#shell(line);
+    // Each line has its own shell, so the later ones get the exported variables from here.
+    const variables = await this.#shell(`${line} && node --print 'JSON.stringify(process.env)'`);
+    Object.assign(this.#environment, JSON.parse(variables));
+    return '';
+  }
+
+  async #shell(line: string): Promise<string> {
+    const { stdout } = await promisify(exec)(line, {
       cwd: this.folder,
       env: this.#environment,
       maxBuffer: 64 * 1024 * 1024,
