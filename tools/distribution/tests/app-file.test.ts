@@ -14,9 +14,11 @@ const read = (path) => (fs.existsSync(path) ? fs.readFileSync(path, 'utf8') : nu
 if (process.env.CRASH) process.exit(1);
 if (process.env.IS_STORE) fs.appendFileSync('/data/starts', 'x');
 process.on('SIGTERM', () => process.exit());
-require('node:http').createServer(async (request, response) => {
+const http = require('node:http');
+http.createServer((request, response) => {
   const [, other] = request.url.split('/via/');
-  if (other) return response.end(await (await fetch('http://' + other)).text());
+  // A kept connection could be closed just as it is reused.
+  if (other) return http.get('http://' + other, { agent: false }, (incoming) => incoming.pipe(response));
   const files = { token: read('/run/secrets/token'), config: read('/etc/app.conf'), starts: read('/data/starts') };
   response.end(JSON.stringify({ version: process.env.VERSION, price: process.env.PRICE, ...files }));
 }).listen(3000);
@@ -109,6 +111,15 @@ const get = async (path = '') =>
   (await request(`http://127.0.0.1:${http}/${path}`)).json<Record<string, string>>();
 const containers = () => terminal.run(`docker ps --quiet --filter label=rollcall.cluster=${name}`);
 
+/** @returns the distinct statuses, and the errors of requests that got no response */
+async function statusesDuring(action: Promise<unknown>): Promise<unknown[]> {
+  const settled = Promise.allSettled([action]).then(() => true);
+  const statuses = new Set<unknown>();
+  do statuses.add(await request(`http://127.0.0.1:${http}/`).then(({ status }) => status, String));
+  while (!(await Promise.race([settled, sleep(50, false)])));
+  return [...statuses];
+}
+
 test('--dry-run prints the plan and creates nothing', async () => {
   const output = await succeed('rollcall deploy --dry-run');
   expect(output).toMatch(
@@ -187,34 +198,24 @@ test('a rollback restores environment, secrets, configs and settings on a machin
   );
 });
 
-test('a renamed database stops before its successor starts, and a deleted service is removed', async () => {
+test('a renamed database stops first, a renamed service loses no request, and a deleted one is removed', async () => {
   const file = await readFile(join(terminal.folder, 'docker-compose.yml'), 'utf8');
   await write(
     'docker-compose.yml',
     file
       .replaceAll('store:', 'db:')
+      .replace('  web:', '  site:')
       .replace(/ {2}api:\r\n[\s\S]*?x-rollcall:\r\n/, '')
       .replace(/ +api: .*\r\n/, ''),
   );
-  const output = await succeed('rollcall deploy');
+  const deploying = succeed('rollcall deploy');
+  const [output, statuses] = await Promise.all([deploying, statusesDuring(deploying)]);
+  expect(statuses).toEqual([200]);
   expect(output).toMatch(
-    /remove +api +1 node; volumes are kept[\s\S]*store1 +stopped and removed[\s\S]*db1 +started[\s\S]*runs release 3/,
+    /remove +api +1 node; volumes are kept[\s\S]*store1 +stopped and removed[\s\S]*db1 +started[\s\S]*runs release 3\n +site +http/,
   );
   expect(await get('via/db:3000')).toMatchObject({ starts: 'xxx' });
   expect(await succeed('rollcall ps')).not.toContain('api');
-});
-
-test('a renamed service takes its route over without losing a request', async () => {
-  const file = await readFile(join(terminal.folder, 'docker-compose.yml'), 'utf8');
-  await write('docker-compose.yml', file.replace('  web:', '  site:'));
-  const statuses = new Set<number>();
-  let isDone = false;
-  const deploying = succeed('rollcall deploy').finally(() => {
-    isDone = true;
-  });
-  while (!isDone) statuses.add((await sleep(20).then(() => request(`http://127.0.0.1:${http}/`))).status);
-  expect(await deploying).toMatch(/runs release 4\n +site +http/);
-  expect([...statuses]).toEqual([200]);
 });
 
 test('an override file in COMPOSE_FILE is merged key by key, also from a subdirectory', async () => {

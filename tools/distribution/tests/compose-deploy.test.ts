@@ -16,7 +16,7 @@ function project(version: number, { migration = 'echo migrated', webapp = {}, db
       image: 'rollcall/debian:trixie',
       init: true,
       command: ['sh', '-c', 'sleep 1; touch /up; exec sleep infinity'],
-      healthcheck: { test: 'test -e /up', interval: '1s', retries: 600 },
+      healthcheck: { test: 'test -e /up', interval: '3s', retries: 200 },
       ...db,
     },
     migrate: {

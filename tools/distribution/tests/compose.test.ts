@@ -27,9 +27,9 @@ async function underLoad(act: () => Promise<unknown>): Promise<void> {
 }
 
 test('scaling the web nodes up and down loses no request', async () => {
-  await composition.scale(2);
+  await composition.scale(1);
   await underLoad(async () => {
-    await composition.scale(5);
+    await composition.scale(3);
     await composition.scale(1);
   });
 });

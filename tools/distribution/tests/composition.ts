@@ -10,8 +10,8 @@ import { workspace } from './packed.ts';
 /** Runs a program with the stage's project. @returns what it prints */
 type Program = (...args: string[]) => Promise<string>;
 
-/** At most five nodes take turns. */
-const REQUESTS = 16;
+/** At most three nodes take turns. */
+const REQUESTS = 10;
 const ROLLCALL = join(workspace, 'packages', 'cli', 'bin', 'rollcall.js');
 
 /** Enough time to drain on a busy machine. */

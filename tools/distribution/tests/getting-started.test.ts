@@ -84,7 +84,7 @@ async function replay({ command, output }: Exchange): Promise<void> {
   };
   // The balancer chooses the node that responds, and issues certificates in the background.
   const isReadOnly = /^(curl |rollcall ps)/.test(command);
-  await (isReadOnly ? until(`the page's output of ${command}`, check, { limitMs: 60_000 }) : check());
+  await (isReadOnly ? until(`the page's output of ${command}`, check) : check());
 }
 
 // The sections build on each other: each starts from the state that the previous one left.

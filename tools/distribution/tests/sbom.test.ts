@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { Stage } from '@rollcall/testkit';
+import { Stage, type TestContainer } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { workspace } from './packed.ts';
 
@@ -15,20 +15,20 @@ interface Listed {
 
 let stage: Stage;
 let listed: Listed[];
+let container: TestContainer;
 
 beforeAll(async () => {
   stage = await Stage.open('sbom');
   const args = ['tools/image-builder/dist/main.js', 'sbom', 'images/haproxy'];
   const { stdout } = await promisify(execFile)('node', args, { cwd: workspace, maxBuffer: 16 * 1024 * 1024 });
   listed = JSON.parse(stdout).packages;
+  container = await stage.run({ image: 'rollcall/haproxy', cmd: ['sleep', 'infinity'] });
 });
 afterAll(() => stage?.close());
 
 const named = (name: string) => listed.find((found) => found.name === name);
 
 test("an image's bill of materials has every Debian package that dpkg knows of", async () => {
-  const container = await stage.create({ image: 'rollcall/haproxy', cmd: ['sleep', 'infinity'] });
-  await container.start();
   // A line each: the name, some with their architecture, a tab, the version.
   const { stdout } = await container.exec(['dpkg-query', '--show']);
   const known = listed.map(({ name, versionInfo }) => `${name}\t${versionInfo}`);
@@ -42,8 +42,6 @@ test("an image's bill of materials has every Debian package that dpkg knows of",
 });
 
 test('it has the programs that were copied from another stage, with their versions', async () => {
-  const container = await stage.create({ image: 'rollcall/haproxy', cmd: ['sleep', 'infinity'] });
-  await container.start();
   const { stdout } = await container.exec(['haproxy', '-v']);
   expect(stdout).toContain(named('haproxy')?.versionInfo);
 });
