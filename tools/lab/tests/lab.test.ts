@@ -31,7 +31,8 @@ it(
     );
     const { DockerRootDir } = (await stage.docker.info()) as { DockerRootDir: string };
     const traces = [WORKSPACE, DockerRootDir, `@${hostname()}`];
-    for (const path of files) {
+    // A short host name occurs by chance in the compressed bytes of a picture.
+    for (const path of files.filter((file) => !file.endsWith('.png'))) {
       const content = await readFile(join(folder, path));
       expect(
         traces.filter((trace) => content.includes(trace)),
