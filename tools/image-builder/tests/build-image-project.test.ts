@@ -140,7 +140,8 @@ test('an image has the standard labels', async () => {
 });
 
 test('the error of a failed step has its output', async () => {
-  const { folder } = await imageProject('FROM rollcall/debian:trixie\nRUN expr 40 + 2 >&2; false\n');
+  // BuildKit may lose the output of a step that exits at once.
+  const { folder } = await imageProject('FROM rollcall/debian:trixie\nRUN expr 40 + 2 >&2; sleep 2; false\n');
   await expect(buildImageProject(engine, folder)).rejects.toMatchObject({
     code: 'BUILD_FAILED',
     message: expect.stringContaining('  42'),
