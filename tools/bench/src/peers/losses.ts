@@ -1,19 +1,24 @@
 /** Counts the requests that Rollcall and each peer lose while nodes change. */
 import { runPlainApp } from '@rollcall/churn';
-import { type FollowOptions, follow, harmedIn, rollcall, type Way } from '@rollcall/lab';
+import { type FollowOptions, follow, harmedIn, type Way } from '@rollcall/lab';
 import type { Attempts } from '../attempts.ts';
 import type { Findings } from '../result.ts';
 import { containerOf, type Installation, type Peer } from './peer.ts';
 
 const CHANGES = ['join', 'stop', 'kill'] as const;
 
+/** @param ownWays measured before the peers */
 export async function lossTable(
+  ownWays: readonly Way[],
   peers: ReadonlyMap<Peer, Installation>,
   options: FollowOptions,
   attempts: Attempts,
 ): Promise<Findings['tables'][number]> {
   const rows: (string | number)[][] = [];
-  for (const way of [rollcall, ...[...peers].flatMap(([peer, installation]) => wayOf(peer, installation))]) {
+  for (const way of [
+    ...ownWays,
+    ...[...peers].flatMap(([peer, installation]) => wayOf(peer, installation)),
+  ]) {
     const followed = await attempts.measure(`${way.name}: changes under load`, () => follow(way, options));
     if (!followed) continue;
     const lost = CHANGES.map((change) => followed.changes.find(({ what }) => what === change));

@@ -1,5 +1,5 @@
 import { connectEngine } from '@rollcall/engine';
-import { WORKSPACE } from '@rollcall/lab';
+import { rollcall, WORKSPACE } from '@rollcall/lab';
 import { Stage } from '@rollcall/testkit';
 import { Attempts } from '../attempts.ts';
 import type { Part } from '../result.ts';
@@ -16,11 +16,14 @@ const POSTS = { post: 2, 'post-fresh': 1 };
 const FULL = {
   cost: { workloads: COMPARISONS, rounds: 3, seconds: 2 },
   changes: { nodes: 2, rounds: 3, rate: 200, mix: POSTS, settleMs: 3_000 },
+  ways: [rollcall],
 };
 /** One workload for each load generator. */
 const QUICK = {
   cost: { workloads: COMPARISONS.slice(0, 2), rounds: 1, seconds: 1 },
   changes: { nodes: 1, rounds: 1, rate: 30, mix: POSTS, settleMs: 0 },
+  // `convergence` puts Rollcall through the same changes.
+  ways: [],
 };
 
 /** Rollcall and other reverse proxies, in one run. */
@@ -29,7 +32,7 @@ export const peers: Part = {
   about:
     'Rollcall and other reverse proxies on one engine. Their configurations are in [tools/bench](../tools/bench/src/peers).',
   run: async ({ quick, log }) => {
-    const { cost, changes } = quick ? QUICK : FULL;
+    const { cost, changes, ways } = quick ? QUICK : FULL;
     const attempts = new Attempts(log);
     const stage = await Stage.open('bench-peers');
     try {
@@ -43,7 +46,7 @@ export const peers: Part = {
         if (installation) installed.set(peer, installation);
       }
       const costs = await measureCosts(installed, cost, attempts);
-      const tables = [...costTables(costs, cost), await lossTable(installed, changes, attempts)];
+      const tables = [...costTables(costs, cost), await lossTable(ways, installed, changes, attempts)];
       return { tables, plots: [], goals: costGoals(costs), missing: attempts.missing };
     } finally {
       await stage.close();
