@@ -36,6 +36,21 @@ import { OtherMachine } from './other-machine.ts';
 const limitMs = 60_000;
 const forever = 'setInterval(() => {}, 1000)';
 
+/** A process may exit along with one that was killed just before it. */
+function killIfRunning(pid: number): void {
+  try {
+    process.kill(pid, 'SIGKILL');
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
+  }
+}
+
+/** Has no default, because a signal to process 0 would reach the whole test run. */
+function pidOf(found: { readonly pid?: number | undefined } | undefined): number {
+  if (found?.pid === undefined) throw new Error('The process is not running.');
+  return found.pid;
+}
+
 describe.skipIf(!canRunPrivateEngines)('a private engine', () => {
   const given = process.env['DOCKER_HOST'];
   let root: string;
@@ -191,7 +206,7 @@ describe.skipIf(!canRunPrivateEngines)('a private engine', () => {
     const [containerd] = (await listProcesses()).filter(({ argv }) =>
       argv.includes(identity.containerdConfigFile),
     );
-    process.kill(containerd?.pid ?? 0, 'SIGKILL');
+    process.kill(pidOf(containerd), 'SIGKILL');
     await until(async () => (await privateEngineStatus({ workspace })).state === 'silent', limitMs);
     const engine = await start();
     expect(await output(engine, 'console.log("works")')).toBe('works');
@@ -200,7 +215,7 @@ describe.skipIf(!canRunPrivateEngines)('a private engine', () => {
   test('restarts after kill -9 of its dockerd with a running container', async () => {
     const before = await start();
     const container = await runNode(before, forever);
-    const { pid = 0 } = await privateEngineStatus({ workspace });
+    const pid = pidOf(await privateEngineStatus({ workspace }));
     process.kill(pid, 'SIGKILL');
     await until(async () => (await privateEngineStatus({ workspace })).state === 'stopped', limitMs);
 
@@ -215,7 +230,7 @@ describe.skipIf(!canRunPrivateEngines)('a private engine', () => {
   test('restarts after kill -9 of all its processes, with a pid file that names another process', async () => {
     const before = await start();
     const container = await runNode(before, forever);
-    for (const pid of await processesLeft()) process.kill(pid, 'SIGKILL');
+    for (const pid of await processesLeft()) killIfRunning(pid);
     await until(async () => (await processesLeft()).length === 0, limitMs);
     writeFileSync(identity.pidFile, String(process.pid));
 
@@ -226,23 +241,8 @@ describe.skipIf(!canRunPrivateEngines)('a private engine', () => {
     await found.remove({ force: true });
   });
 
-  test('is not affected when another private engine is removed', async () => {
-    const engine = await start();
-    const other = await start(neighbour);
-    expect(other.host).not.toBe(engine.host);
-    await buildNodeImage(other);
-    const container = await runNode(other, forever);
-    await removePrivateEngine({ workspace });
-    expect((await container.inspect()).State.Running).toBe(true);
-    expect(await output(other, `fetch('${otherMachine.url}').then((r) => r.text()).then(console.log)`)).toBe(
-      otherMachine.addressOfMachine,
-    );
-    await removePrivateEngine({ workspace: neighbour });
-  });
-
   test('leaves only its data when it stops, and has it after the next start', async () => {
     const engine = await start();
-    await buildNodeImage(engine);
     await engine.docker.createNetwork({ Name: 'kept' });
     await runNode(engine, forever, {
       name: 'kept',
@@ -261,7 +261,7 @@ describe.skipIf(!canRunPrivateEngines)('a private engine', () => {
   test('is waited for when it is slow, and its containers keep running', async () => {
     const engine = await start();
     const container = await runNode(engine, forever);
-    const { pid = 0 } = await privateEngineStatus({ workspace });
+    const pid = pidOf(await privateEngineStatus({ workspace }));
     process.kill(pid, 'SIGSTOP');
     const started = start();
     await until(async () => (await privateEngineStatus({ workspace })).state === 'silent', limitMs);
@@ -282,7 +282,19 @@ describe.skipIf(!canRunPrivateEngines)('a private engine', () => {
     expect((await connectEngine({ workspace })).host).toBe(`unix://${runtime}/docker.sock`);
     const engine = await ensureEngine({ workspace, progress: () => {} });
     expect(engine.host).toBe(`unix://${identity.socket}`);
+  });
+
+  test('is not affected when another private engine is removed', async () => {
+    const engine = await start();
+    const other = await start(neighbour);
+    expect(other.host).not.toBe(engine.host);
+    const container = await runNode(engine, forever);
     await removePrivateEngine({ workspace: neighbour });
+    expect((await container.inspect()).State.Running).toBe(true);
+    expect(await output(engine, `fetch('${otherMachine.url}').then((r) => r.text()).then(console.log)`)).toBe(
+      otherMachine.addressOfMachine,
+    );
+    await container.remove({ force: true });
   });
 
   test("never changes another engine's docker0", () => {
@@ -290,7 +302,7 @@ describe.skipIf(!canRunPrivateEngines)('a private engine', () => {
   });
 
   test('leaves nothing when it is removed, even after a kill', async () => {
-    const { pid = 0 } = await privateEngineStatus({ workspace });
+    const pid = pidOf(await privateEngineStatus({ workspace }));
     process.kill(pid, 'SIGKILL');
     await removePrivateEngine({ workspace });
     expect(await leftOnMachine()).toEqual(nothing);
