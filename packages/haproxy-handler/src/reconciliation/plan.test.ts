@@ -4,7 +4,7 @@ import { byKey, current, desired, server } from '../examples.ts';
 import { InMemoryHaproxy } from '../haproxy/in-memory-haproxy.ts';
 import type { CurrentServer, RouteMap, Step } from '../haproxy/state.ts';
 import { keyOf } from '../server.ts';
-import { type DesiredServer, planSteps } from './plan.ts';
+import { type DesiredServer, planSteps, unexpectedSteps } from './plan.ts';
 
 const at = (name: string) => ({ backend: 'web', name });
 const none: RouteMap = new Map();
@@ -15,6 +15,14 @@ const summary = (steps: readonly Step[]) =>
     if (step.do === 'set-routes') return step.do;
     return step.do === 'add' ? `add ${step.server.name}` : `${step.do} ${step.name}`;
   });
+
+it('a server that a reload has added is not drift, although it is marked as up', () => {
+  const wanted = [desired('s1', { isNewInstance: true })];
+  const steps = stepsTo(wanted, [current('s1')]);
+  expect(summary(steps)).toEqual(['mark-up s1']);
+  const beforeReload = { servers: byKey([]), routeMap: none };
+  expect(unexpectedSteps(steps, { desired: wanted, routeMap: none, current: beforeReload })).toEqual([]);
+});
 
 it('adds what is missing, in its mode', () => {
   expect(stepsTo([desired('s1'), desired('s2', { mode: 'maint' })], [])).toEqual([

@@ -53,7 +53,9 @@ export function unexpectedSteps(steps: readonly Step[], input: PlanInput): Step[
   return steps.filter((step) => {
     // Its last connection has ended meanwhile.
     const isLateDelete = step.do === 'delete' && input.current.servers.has(targetOf(step));
-    return !isLateDelete && !expected.has(describe(step));
+    // It follows from a new instance of the node, whatever HAProxy's state.
+    const isForNewInstance = step.do === 'mark-up';
+    return !isLateDelete && !isForNewInstance && !expected.has(describe(step));
   });
 }
 
