@@ -32,27 +32,38 @@ export async function configServing(ha: Balancer, server: string): Promise<strin
 }
 
 const ROTATION_ATTEMPTS = 3;
-/** How long the status may take to show a change that a request has already met. */
+/** How long the status may take to show a stall that has already affected a request. */
 const STATUS_DELAY_MS = 20_000;
 
+/** When the balancer last took a node out of rotation for missing heartbeats. */
+function lastStall({ stories }: BalancerStatus): string | undefined {
+  const stalls = Object.values(stories)
+    .flat()
+    .filter(({ what, cause }) => what === 'unreachable' && cause.includes('heartbeats'));
+  return stalls
+    .map(({ at }) => at)
+    .sort()
+    .at(-1);
+}
+
 /**
- * Runs assertions that need every node in rotation. The balancer takes a node out while it stalls, so they are repeated if,
- * and only if, the balancer has changed HAProxy meanwhile.
+ * Runs assertions that need every node in rotation. A busy machine can stall a node, which the balancer then rightly takes
+ * out. The assertions are repeated only if the balancer has recorded such a stall meanwhile.
  */
 export async function inSteadyRotation(
   ha: Balancer,
   assert: (attempt: number) => Promise<void>,
 ): Promise<void> {
   for (let attempt = 1; ; attempt += 1) {
-    const { runtimeChanges } = await until('no stalled node', () => balancerStatus(ha), {
+    const before = await until('no stalled node', () => balancerStatus(ha), {
       accept: ({ servers }) => servers.every(({ problem }) => problem === undefined),
     });
     try {
       return await assert(attempt);
     } catch (error) {
-      const hasChanged = async () => (await balancerStatus(ha)).runtimeChanges !== runtimeChanges;
+      const hasStalled = async () => lastStall(await balancerStatus(ha)) !== lastStall(before);
       if (attempt === ROTATION_ATTEMPTS) throw error;
-      await until('a change', hasChanged, { limitMs: STATUS_DELAY_MS }).catch(() => Promise.reject(error));
+      await until('a stall', hasStalled, { limitMs: STATUS_DELAY_MS }).catch(() => Promise.reject(error));
     }
   }
 }
