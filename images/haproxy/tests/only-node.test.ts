@@ -57,7 +57,7 @@ it('requests wait while the only node of a service is replaced', async () => {
 
 it('a request waits if the only node leaves between its two hops', async () => {
   const client = await KeptConnection.open(ha.url);
-  client.write('POST / HTTP/1.1\r\nHost: ha\r\nContent-Length: 2\r\n\r\n1');
+  client.write('POST /echo HTTP/1.1\r\nHost: ha\r\nContent-Length: 2\r\n\r\n1');
   await until('the request at the second hop', async () =>
     (await ha.runtime('show sess')).includes('fe=second-hop'),
   );

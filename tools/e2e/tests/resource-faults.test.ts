@@ -34,6 +34,11 @@ it('more clients than the limits of open files allow at once are all answered', 
   const slow = Array.from({ length: 300 }, () => ha.get('/slow?ms=200', { limitMs: 60_000 }));
   const answers = await Promise.all(slow);
   expect(answers.map(({ status }) => status)).toEqual(answers.map(() => 200));
+  // An overflow of the listen queue resets a connection only rarely, but the kernel counts each one.
+  const [names = [], values = []] = (await ha.container.exec(['cat', '/proc/net/netstat'])).stdout
+    .split('\n')
+    .map((line) => line.split(' '));
+  expect(values[names.indexOf('ListenOverflows')]).toBe('0');
 });
 
 it('a paused node leaves the rotation, and returns when it continues', async () => {
