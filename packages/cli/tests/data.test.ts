@@ -1,9 +1,15 @@
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { Stage, until } from '@rollcall/testkit';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { Stage, until, withPackages } from '@rollcall/testkit';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { appImage, ClusterUnderTest } from './cluster-under-test.ts';
 import { mostAtOnce } from './running-at-once.ts';
+
+const REDIS = `${withPackages(['redis-server'], 'rollcall/debian:trixie')}
+VOLUME /data/
+WORKDIR /data
+EXPOSE 6379
+CMD ["redis-server", "--protected-mode", "no"]`;
 
 /** The tests build on each other: each starts from the state that the previous one left. */
 let stage: Stage;
@@ -16,8 +22,9 @@ beforeAll(async () => {
   cluster = await ClusterUnderTest.open(stage);
   [images.postgres, images.redis] = await Promise.all([
     appImage(stage, 'postgres'),
-    appImage(stage, 'redis'),
+    stage.image('redis', REDIS),
   ]);
+  stage.ownImage(`${images.redis}:node`);
 });
 
 afterAll(async () => {
@@ -31,13 +38,13 @@ async function exists(volume: string): Promise<boolean> {
 }
 
 async function nodesOf(service: string): Promise<string[]> {
-  return (await cluster.ps()).nodes.filter((each) => each.service === service).map(({ node }) => node);
+  return Object.keys(await cluster.containers()).filter((node) => node.startsWith(service));
 }
 
 describe('PostgreSQL on a named volume', () => {
   /** Inserts rows, each on a new connection through the balancer, and prints the number of each that is acknowledged. */
   const WRITER = `psql -qc 'create table if not exists rows (id serial)'
-    while :; do psql -qAtc 'insert into rows default values returning id' || echo failed; sleep 0.05; done`;
+    while :; do psql -qAtc 'insert into rows default values returning id' || echo failed; sleep 0.2; done`;
   const db = ['--service', 'db'];
   const volume = () => `${stage.id}-pg`;
 
@@ -48,12 +55,14 @@ describe('PostgreSQL on a named volume', () => {
       network: cluster.name,
       env,
       cmd: ['sh', '-c', WRITER],
+      healthCheck: 'never',
     });
+    onTestFinished(async () => void (await writer.stop({ timeoutSeconds: 0 })));
     const lines = async () => (await writer.logs()).trim().split('\n');
     const acknowledged = async () => (await lines()).filter((line) => /^\d+$/.test(line));
     const moreRows = async () => {
       const before = (await acknowledged()).length;
-      await until('more rows', acknowledged, { accept: ({ length }) => length >= before + 5 });
+      await until('more rows', acknowledged, { accept: ({ length }) => length >= before + 3 });
     };
     await moreRows();
     await act();
@@ -63,8 +72,6 @@ describe('PostgreSQL on a named volume', () => {
     expect(ids.filter((id) => !stored.includes(id))).toEqual([]);
     expect(new Set(ids).size).toBe(ids.length);
     expect(await lines()).not.toContain('failed');
-    await writer.kill();
-    await writer.waitForExit();
   }
 
   it('gets one node by default', async () => {

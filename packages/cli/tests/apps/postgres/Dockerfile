@@ -10,4 +10,6 @@ COPY start.sh /
 USER postgres
 EXPOSE 5432
 STOPSIGNAL SIGINT
+# PostgreSQL opens its port before it accepts sessions.
+HEALTHCHECK CMD ["pg_isready", "--host", "127.0.0.1"]
 CMD ["sh", "/start.sh"]
