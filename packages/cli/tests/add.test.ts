@@ -33,6 +33,7 @@ afterAll(async () => {
 });
 
 const networks = async () => Object.keys((await app.inspect()).NetworkSettings.Networks);
+const webNode = async () => Object.keys(await cluster.containers()).find((node) => /^s\d/.test(node)) ?? '';
 const untilAnswering = (...hosts: string[]) =>
   until(`${hosts.join(', ')} to answer`, () => cluster.answering(), {
     accept: (seen) => seen.join() === hosts.join(),
@@ -43,7 +44,7 @@ it('add brings an unmodified container into rotation', async () => {
   const output = await cluster.succeed('add', shop, '--port', '8000', '--name', 'shop');
   expect(output).toContain(`shop is in rotation: port 8000 of ${shop}`);
   expect(output).toContain(`http://127.0.0.1:${cluster.http}/`);
-  expect(await cluster.answering()).toEqual(['s1', 'shop']);
+  await cluster.expectServedBy(['s1', 'shop']);
   expect(await networks()).toEqual(expect.arrayContaining(['bridge', cluster.name]));
 });
 
@@ -71,8 +72,8 @@ it('a second port of the container gets another node', async () => {
 
 it('scale, deploy and up do not change it', async () => {
   const { shop: sidecar } = await cluster.containers();
-  await cluster.succeed('scale', '2');
   await cluster.succeed('up', '--env', 'ROLLCALL_WEIGHT=50');
+  await cluster.succeed('scale', '2');
   await cluster.succeed('scale', '1');
   const after = await cluster.containers();
   expect(Object.keys(after)).toHaveLength(3);
@@ -82,17 +83,18 @@ it('scale, deploy and up do not change it', async () => {
 it('it returns by itself after a restart of the container', async () => {
   const lost = (await cluster.answering()).filter((host) => host.startsWith('status'));
   expect(lost).toEqual([]);
-  const [web = ''] = (await cluster.answering()).filter((host) => host !== 'shop');
+  const web = await webNode();
   // The engine restarts the sidecar once. Paused, it cannot end before the app is back.
   const sidecar = stage.docker.getContainer((await cluster.containers())['shop'] ?? '');
-  await sidecar.pause();
+  // The kernel cannot freeze a process at every moment.
+  await until('the sidecar to be paused', () => sidecar.pause().then(() => true));
   await app.restart();
   await sidecar.unpause();
   await untilAnswering(web, 'shop');
 });
 
 it('add brings it back after the container was stopped for longer', async () => {
-  const [web = ''] = (await cluster.answering()).filter((host) => host !== 'shop');
+  const web = await webNode();
   await app.stop();
   await until('the sidecar to end', () => cluster.ps(), {
     accept: ({ nodes }) =>

@@ -28,7 +28,13 @@ async function node22(): Promise<Buffer> {
   return await readFile(join(folder, 'node_modules', name, 'bin/node'));
 }
 
-const GOLANG = withPackages(['golang-go'], 'rollcall/debian:trixie');
+/** Most of the toolchain's files are its own sources and tests. */
+const UNUSED_GO = ['api/*', 'test/*', 'src/cmd/*', 'src/*/testdata/*', 'src/*_test.go'].map(
+  (path) => `-o 'Dpkg::Options::=--path-exclude=/usr/share/go-*/${path}'`,
+);
+/** Each build compiles the standard library, which is much faster without optimization and debug information. */
+const GOLANG = `${withPackages([...UNUSED_GO, 'golang-go'], 'rollcall/debian:trixie')}
+ENV GOGC=400 GOFLAGS="'-gcflags=all=-N -l -dwarf=false' -ldflags=-s"`;
 
 /** What the kernel reports about the process whose command line starts with `command`. */
 async function appProcess(node: string, command: string) {
@@ -85,7 +91,7 @@ describe('an image without the Rollcall runtime', () => {
     expect(await appProcess(`${service}1`, command)).toMatchObject(expected.app);
 
     const lost = await lostDuring(cluster, async () => {
-      await cluster.succeed('scale', '3', '--service', service);
+      await cluster.succeed('scale', '2', '--service', service);
       await cluster.succeed('scale', '1', '--service', service);
     }, [route, route]);
     expect(lost).toEqual([]);

@@ -1,7 +1,8 @@
 import { Stage, threeFreePorts, until } from '@rollcall/testkit';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ClusterUnderTest, imageWith, lostDuring, PATIENCE } from './cluster-under-test.ts';
-import { run, Terminal } from './terminal.ts';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { DockerEngine } from '../src/engine/docker-engine.ts';
+import { ClusterUnderTest, imageWith, lostDuring } from './cluster-under-test.ts';
+import { run } from './terminal.ts';
 
 /** The tests build on each other: each starts from the state that the previous one left. */
 let stage: Stage;
@@ -36,7 +37,7 @@ describe('up', () => {
     await stage.docker.getContainer(`${cluster.name}-s2`).stop();
     await cluster.succeed('up');
     expect(await cluster.containers()).toEqual(before);
-    expect(await cluster.answering()).toEqual(['s1', 's2']);
+    await cluster.expectServedBy(['s1', 's2']);
   });
 
   it('replaces nodes when their environment changes', async () => {
@@ -45,7 +46,7 @@ describe('up', () => {
     const after = await cluster.containers();
     expect(Object.keys(after)).toEqual(['ha', 's3', 's4']);
     expect(after['ha']).toBe(before['ha']);
-    expect(await cluster.answering()).toEqual(['s3', 's4']);
+    await cluster.expectServedBy(['s3', 's4']);
   });
 });
 
@@ -74,14 +75,17 @@ it('up refuses an image that does not say where its app listens, says what to do
 
 describe('ps', () => {
   it('shows the containers, and how the balancer sees them', async () => {
-    const { nodes, refused, problems } = await cluster.ps();
-    expect(nodes).toMatchObject([
-      { node: 'ha', role: 'balancer', phase: 'running', container: { state: 'running' } },
-      { node: 's3', role: 'backend', phase: 'running', seenBy: { ha: { state: 'ready', up: true } } },
-      { node: 's4', role: 'backend', phase: 'running', seenBy: { ha: { state: 'ready', up: true } } },
-    ]);
-    expect({ refused, problems }).toEqual({ refused: [], problems: [] });
-    // The status is up to 2 s old, and may show an earlier request at first.
+    // The status is up to 2 s old, and may show a removed node or an earlier request at first.
+    await until('the current nodes to be shown', async () => {
+      const { nodes, refused, problems } = await cluster.ps();
+      expect(nodes).toMatchObject([
+        { node: 'ha', role: 'balancer', phase: 'running', container: { state: 'running' } },
+        { node: 's3', role: 'backend', phase: 'running', seenBy: { ha: { state: 'ready', up: true } } },
+        { node: 's4', role: 'backend', phase: 'running', seenBy: { ha: { state: 'ready', up: true } } },
+      ]);
+      expect({ refused, problems }).toEqual({ refused: [], problems: [] });
+      return true;
+    });
     const s3 = /^s3 +running +rollcall\/webapp +\d+ \w+ +2 +up$/m;
     const text = await until('s3 to be shown', () => cluster.succeed('ps'), {
       accept: (seen) => s3.test(seen),
@@ -93,7 +97,7 @@ describe('ps', () => {
 describe('scale', () => {
   it('adds nodes like the existing ones', async () => {
     expect(await cluster.succeed('scale', '3')).toBe(`${cluster.name} now has 3 web nodes\n`);
-    expect(await cluster.answering()).toEqual(['s1', 's3', 's4']);
+    await cluster.expectServedBy(['s1', 's3', 's4']);
     const { Config } = await stage.docker.getContainer(`${cluster.name}-s1`).inspect();
     expect(Config.Env).toContain('ROLLCALL_WEIGHT=50');
   });
@@ -101,29 +105,43 @@ describe('scale', () => {
   it('removes the nodes with the highest numbers', async () => {
     await cluster.succeed('scale', '2');
     expect(Object.keys(await cluster.containers())).toEqual(['ha', 's1', 's3']);
-    expect(await cluster.answering()).toEqual(['s1', 's3']);
+    await cluster.expectServedBy(['s1', 's3']);
   });
 
-  it('keeps image and environment when it removes all nodes', async () => {
+  it('removes all nodes', async () => {
     await cluster.succeed('scale', '0');
     expect(await cluster.answering()).toEqual(['status 503']);
-    await cluster.succeed('scale', '2');
-    expect(await cluster.answering()).toEqual(['s1', 's2']);
+  });
+
+  it('waits for another command, which ps does not', async () => {
+    // The first command holds the lock until its container may start.
+    let release = () => {};
+    const released = new Promise<void>((resolve) => (release = resolve));
+    const start = vi.spyOn(DockerEngine.prototype, 'start');
+    start.mockImplementationOnce(async function (this: DockerEngine, id) {
+      await released;
+      await this.start(id);
+    });
+    const first = cluster.start('scale', '1');
+    onTestFinished(() => {
+      release();
+      start.mockRestore();
+    });
+    await until('the first to change the cluster', () => start.mock.calls.length > 0);
+    const second = cluster.start('scale', '2');
+    await until('the second to wait', () => /waiting for `rollcall scale` \(/.test(second.text));
+    expect((await cluster.ps()).nodes).toContainEqual(expect.objectContaining({ node: 'ha' }));
+    release();
+    expect(await first.outcome).toMatchObject({ code: 0, stdout: `${cluster.name} now has 1 web node\n` });
+    expect(await second.outcome).toMatchObject({ code: 0, stdout: `${cluster.name} now has 2 web nodes\n` });
+    expect(Object.keys(await cluster.containers())).toEqual(['ha', 's1', 's2']);
+  });
+
+  it('has kept image and environment while there were no nodes', async () => {
+    await cluster.expectServedBy(['s1', 's2']);
     const { Config } = await stage.docker.getContainer(`${cluster.name}-s2`).inspect();
     expect(Config.Env).toContain('ROLLCALL_WEIGHT=50');
   });
-});
-
-it('two commands run one after the other, and ps waits for neither', async () => {
-  const first = new Terminal(['scale', '3', ...PATIENCE, '--cluster', cluster.name]);
-  await until('the first to change the cluster', () => first.text.includes('waiting for s'));
-  const second = new Terminal(['scale', '2', ...PATIENCE, '--cluster', cluster.name]);
-  await until('the second to wait', () => /waiting for `rollcall scale` \(/.test(second.text));
-  // Both may be over by then.
-  expect((await cluster.ps()).nodes.length).toBeGreaterThan(2);
-  expect(await first.outcome).toMatchObject({ code: 0, stdout: `${cluster.name} now has 3 web nodes\n` });
-  expect(await second.outcome).toMatchObject({ code: 0, stdout: `${cluster.name} now has 2 web nodes\n` });
-  expect(Object.keys(await cluster.containers())).toEqual(['ha', 's1', 's2']);
 });
 
 it('ps shows a container that was started by hand, and its problem', async () => {
@@ -140,7 +158,7 @@ it('ps shows a container that was started by hand, and its problem', async () =>
     await until('the container and its problem', () => cluster.succeed('ps'), {
       accept: (seen) => row.test(seen) && why.test(seen),
     });
-    expect(await cluster.succeed('why', name)).toMatch(why);
+    await until('its problem', () => cluster.succeed('why', name), { accept: (seen) => why.test(seen) });
   } finally {
     await container.remove({ force: true });
   }
@@ -158,7 +176,7 @@ describe('logs', () => {
   });
 
   it('continue with -f until Ctrl-C', async () => {
-    const terminal = new Terminal(['logs', '-f', '--tail', '1', '--cluster', cluster.name]);
+    const terminal = cluster.start('logs', '-f', '--tail', '1');
     await until('the node to be followed', () => /^s1 \| /m.test(terminal.text));
     await cluster.succeed('drain', 's1');
     await cluster.succeed('drain', 's1', '--undo');
@@ -181,7 +199,7 @@ describe('drain', () => {
 
   it('is undone', async () => {
     expect(await cluster.succeed('drain', 's1', '--undo')).toBe('s1 is in rotation\n');
-    expect(await cluster.answering()).toEqual(['s1', 's2']);
+    await cluster.expectServedBy(['s1', 's2']);
   });
 
   it('refuses balancers', async () => {
@@ -198,16 +216,19 @@ it('completes the names of nodes and clusters', async () => {
 
 describe('why', () => {
   it("has a node's event history in the order of time", async () => {
-    const { story, now } = JSON.parse(await cluster.succeed('why', 's1', '--json')) as {
-      story: { at: string; by: string; what: string }[];
-      now: string;
-    };
+    const why = async () =>
+      JSON.parse(await cluster.succeed('why', 's1', '--json')) as {
+        story: { at: string; by: string; what: string }[];
+        now: string;
+      };
+    const { story } = await until('s1 to be in rotation', why, {
+      accept: ({ now }) => now === 's1 is in rotation at every balancer',
+    });
     const events = story.map(({ by, what }) => `${by}: ${what}`);
     expect(events).toEqual(
       expect.arrayContaining(['engine: created', 'engine: started', 'ha: ready', 'ha: draining']),
     );
     expect(story.map(({ at }) => at)).toEqual(story.map(({ at }) => at).sort());
-    expect(now).toBe('s1 is in rotation at every balancer');
   });
 
   it('has the history of removed nodes', async () => {
@@ -273,20 +294,21 @@ describe('deploy', () => {
     });
     expect(lost).toEqual([]);
     expect(await cluster.containers()).toEqual(before);
-    expect(await cluster.answering()).toEqual(['s1', 's2']);
+    await cluster.expectServedBy(['s1', 's2']);
   });
 
   it('of a bad version, interrupted and repeated, leaves only the old version', async () => {
-    const bad = await imageWith(stage, 'bad', 'ENV ROLLCALL_COMMAND=absent');
+    // This version does not fail by itself before the interruption.
+    const bad = await imageWith(stage, 'bad', 'ENV ROLLCALL_CHECK=/absent');
     const before = await cluster.containers();
-    const terminal = new Terminal(['deploy', bad, '--cluster', cluster.name]);
+    const terminal = cluster.start('deploy', bad);
     await until('the first new node to be waited for', () => terminal.text.includes('waiting for s3'));
     terminal.interrupt();
     expect((await terminal.outcome).code).toBe(130);
     expect(Object.keys(await cluster.containers())).toContain('s3');
-    expect((await cluster.run('deploy', bad)).code).toBe(1);
+    expect((await cluster.run('deploy', bad, '--ready-limit', '1')).code).toBe(1);
     expect(await cluster.containers()).toEqual(before);
-    expect(await cluster.answering()).toEqual(['s1', 's2']);
+    await cluster.expectServedBy(['s1', 's2']);
   });
 
   it('of an app that ends when it gets all requests brings the old nodes back', async () => {
@@ -296,16 +318,16 @@ describe('deploy', () => {
     expect(code).toBe(1);
     expect(stderr).toMatch(/s\d failed: its app exited with exit code 6/);
     expect(await cluster.containers()).toEqual(before);
-    expect(await cluster.answering()).toEqual(['s1', 's2']);
+    await cluster.expectServedBy(['s1', 's2']);
   });
 
   it('of a good version replaces all nodes and loses no request', async () => {
     const good = await imageWith(stage, 'good', 'ENV VERSION=2');
     const lost = await lostDuring(cluster, async () => {
-      expect(await cluster.succeed('deploy', good)).toBe(`2 web nodes now run ${good}\n`);
+      expect(await cluster.succeed('deploy', good, '--watch', '1')).toBe(`2 web nodes now run ${good}\n`);
     });
     expect(lost).toEqual([]);
-    expect(await cluster.answering()).toEqual(['s3', 's4']);
+    await cluster.expectServedBy(['s3', 's4']);
     expect(await cluster.succeed('deploy', good)).toBe(`2 web nodes already run ${good}\n`);
   });
 });
@@ -319,13 +341,14 @@ describe('beside another cluster', () => {
 
   it('the clusters are separate, and each balancer has its own ports', async () => {
     await other.up('--nodes', '1', '--balancers', '2', '--prefix', 'w');
-    const { nodes } = await other.ps();
+    const { nodes } = await until('both balancers to see the node', () => other.ps(), {
+      accept: ({ nodes }) => ['ha', 'ha2'].every((balancer) => nodes[2]?.seenBy[balancer]?.up),
+    });
     expect(nodes.map(({ node }) => node)).toEqual(['ha', 'ha2', 'w1']);
-    expect(nodes[2]?.seenBy).toMatchObject({ ha: { up: true }, ha2: { up: true } });
     for (const { container } of nodes.slice(0, 2)) {
       expect(await other.answering(String(container?.published?.http))).toEqual(['w1']);
     }
-    expect(await cluster.answering()).toEqual(['s3', 's4']);
+    await cluster.expectServedBy(['s3', 's4']);
   });
 
   it('deploy of a single node loses no request at either balancer', async () => {
@@ -339,29 +362,29 @@ describe('beside another cluster', () => {
     await other.succeed('down');
     expect(await other.leftovers()).toEqual([]);
     expect(await cluster.containers()).toEqual(before);
-    expect(await cluster.answering()).toEqual(['s3', 's4']);
+    await cluster.expectServedBy(['s3', 's4']);
   });
 });
 
 it('Ctrl-C stops the command, and the nodes keep serving', async () => {
-  const terminal = new Terminal(['up', '--env', 'ROLLCALL_CHECK=/absent', '--cluster', cluster.name]);
+  const terminal = cluster.start('up', '--env', 'ROLLCALL_CHECK=/absent');
   await until('the first new node to be waited for', () => terminal.text.includes('waiting for s'));
   terminal.interrupt();
   const { code, stderr } = await terminal.outcome;
   expect(code).toBe(130);
   expect(stderr).toContain('interrupted; running containers are left as they are [INTERRUPTED]');
-  expect(await cluster.answering()).toEqual(['s3', 's4']);
+  await cluster.expectServedBy(['s3', 's4']);
 });
 
 it("up after Ctrl-C can use the ports of the cluster's own balancer", async () => {
   const [http = '', stats = ''] = await threeFreePorts();
-  const words = ['up', '--env', 'ROLLCALL_WEIGHT=50', '--http', http, '--stats', stats];
-  const terminal = new Terminal([...words, '--cluster', cluster.name]);
+  const words = ['--env', 'ROLLCALL_WEIGHT=50', '--http', http, '--stats', stats];
+  const terminal = cluster.start('up', ...words);
   await until('the old balancer to be gone', () => terminal.text.includes('removed (ports)'));
   terminal.interrupt();
   expect((await terminal.outcome).code).toBe(130);
-  expect(await cluster.succeed(...(words as [string]))).toContain(`http://127.0.0.1:${http}/`);
-  expect(await cluster.answering(http)).toEqual(['s3', 's4']);
+  expect(await cluster.succeed('up', ...words)).toContain(`http://127.0.0.1:${http}/`);
+  await cluster.expectServedBy(['s3', 's4'], http);
 });
 
 it('up can return to the state before an interruption, and keeps the nodes that serve', async () => {

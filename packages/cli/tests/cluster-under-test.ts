@@ -3,19 +3,22 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { buildImage, connectEngine } from '@rollcall/engine';
 import { AMPLE_TIME, request, type Stage, threeFreePorts } from '@rollcall/testkit';
+import { expect, onTestFinished } from 'vitest';
+import { readCluster } from '../src/cluster/cluster.ts';
 import type { Overview } from '../src/cluster/overview/overview.ts';
-import { type Outcome, run, succeed } from './terminal.ts';
+import { connect } from '../src/engine/connect.ts';
+import { type Outcome, run, succeed, Terminal } from './terminal.ts';
 
 const workspace = fileURLToPath(new URL('../../..', import.meta.url));
 
 /** Commands that wait for nodes, which may take long on a busy machine. */
-const WAITING = ['up', 'scale', 'deploy', 'add', 'upgrade'];
+const WAITING = ['up', 'scale', 'deploy', 'add', 'upgrade', 'rollback', 'restart', 'drain'];
 export const PATIENCE = ['--ready-limit', '600'];
-/** Commands that watch new nodes, by default for longer than these tests need. */
-const WATCHING = ['up', 'deploy', 'upgrade'];
+/** Commands that watch new nodes. That takes seconds and a process for each probe, so tests have to ask for it. */
+const WATCHING = ['up', 'deploy', 'upgrade', 'rollback', 'restart'];
 
-/** Pause between two requests of a sender, as the nodes need the processor, too. */
-const PAUSE_MS = 20;
+/** The pause between two requests of a sender, which leaves CPU time for the nodes. */
+export const PAUSE_MS = 50;
 
 /** Options for nodes that are stopped. */
 const AMPLE = Object.entries(AMPLE_TIME).flatMap(([name, value]) => ['--env', `${name}=${value}`]);
@@ -49,15 +52,28 @@ export class ClusterUnderTest {
 
   /** Runs a command on this cluster, with time enough for its nodes. */
   async run(command: string, ...words: string[]): Promise<Outcome> {
-    const isSaid = words.includes('--ready-limit') || !WAITING.includes(command);
-    return await run(command, ...words, ...(isSaid ? [] : PATIENCE), '--cluster', this.name);
+    return await run(...this.#line(command, words));
   }
 
-  /** Runs a command on this cluster that must succeed. @returns its result */
+  /** Runs a command on this cluster that must succeed, by default with `--watch 0`. @returns its result */
   async succeed(command: string, ...words: string[]): Promise<string> {
-    const patience = WAITING.includes(command) ? PATIENCE : [];
-    const watch = WATCHING.includes(command) ? ['--watch', '1'] : [];
-    return await succeed(command, ...words, ...patience, ...watch, '--cluster', this.name);
+    const watch = WATCHING.includes(command) && !words.includes('--watch') ? ['--watch', '0'] : [];
+    return await succeed(...this.#line(command, [...words, ...watch]));
+  }
+
+  /** Starts a command on this cluster. It is interrupted when the test finishes. */
+  start(command: string, ...words: string[]): Terminal {
+    const terminal = new Terminal(this.#line(command, words));
+    onTestFinished(async () => {
+      terminal.interrupt();
+      await terminal.outcome;
+    });
+    return terminal;
+  }
+
+  #line(command: string, words: readonly string[]): string[] {
+    const patience = WAITING.includes(command) && !words.includes('--ready-limit') ? PATIENCE : [];
+    return [command, ...words, ...patience, '--cluster', this.name];
   }
 
   async up(...words: string[]): Promise<string> {
@@ -70,10 +86,8 @@ export class ClusterUnderTest {
 
   /** Node -> container ID, which changes when a node is replaced. */
   async containers(): Promise<Record<string, string>> {
-    const { nodes } = await this.ps();
-    return Object.fromEntries(
-      nodes.flatMap(({ node, container }) => (container ? [[node, container.id]] : [])),
-    );
+    const { containers } = await readCluster({ name: this.name, engine: await connect() });
+    return Object.fromEntries(containers.map(({ node, id }) => [node, id]));
   }
 
   /**
@@ -88,6 +102,22 @@ export class ClusterUnderTest {
     };
     // At the same time, as each waits for 2 s while no server is up.
     return [...new Set(await Promise.all(Array.from({ length: 16 }, ask)))].sort();
+  }
+
+  /**
+   * Expects responses from all of these nodes, and no other outcome. A node that stalls leaves the rotation for a
+   * moment, so this waits for a missing node, but fails at the first unexpected response.
+   */
+  async expectServedBy(nodes: readonly string[], port?: string, host?: string): Promise<void> {
+    const deadline = performance.now() + 60_000;
+    const seen = new Set<string>();
+    for (;;) {
+      for (const node of await this.answering(port, host)) seen.add(node);
+      expect(nodes).toEqual(expect.arrayContaining([...seen]));
+      if (seen.size === nodes.length || performance.now() > deadline) break;
+      await sleep(500);
+    }
+    expect([...seen].sort()).toEqual(nodes);
   }
 
   /** All objects of the cluster on the engine. */

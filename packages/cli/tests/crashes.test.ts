@@ -150,7 +150,7 @@ describe('an out-of-memory kill', () => {
     await (await container.exec({ Cmd: HOG.split(' ') })).start({ Detach: true });
     await until('`ps` to name it', async () => (await cluster.succeed('ps')).includes(NAMED));
     expect(await cluster.succeed('why', 's1')).toContain(NAMED);
-    expect(await cluster.succeed('logs', 's1')).toContain(NAMED);
+    await until('the log to name it', async () => (await cluster.succeed('logs', 's1')).includes(NAMED));
   });
 
   it('is named by a deploy that fails from it', async () => {

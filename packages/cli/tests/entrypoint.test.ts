@@ -120,10 +120,7 @@ it('a long-running command on rollcall/webapp explains why there is no node', as
 
 it('/init does not start a second node in the container of a running one', async () => {
   const node = await stage.run({ image: 'rollcall/webapp' });
-  await until(
-    'the node to be healthy',
-    async () => (await node.exec(['test', '-e', '/run/rollcall/healthy'])).exitCode === 0,
-  );
+  await until('the node to be healthy', async () => (await node.list('/run/rollcall')).includes('healthy'));
   expect(await node.exec(['/init'])).toMatchObject({
     exitCode: 78,
     stderr: expect.stringContaining('already runs'),

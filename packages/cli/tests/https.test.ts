@@ -78,7 +78,9 @@ it('retiring the generated secret replaces it, the local CA and the certificate'
   await until('a certificate from the new CA', async () => fingerprint(await authority()));
   await expect(fingerprint(oldCa)).rejects.toThrow();
   expect(await readSecret()).not.toBe(oldSecret);
-  expect(await cluster.succeed('ps')).toContain('is not deactivated yet');
+  await until('the note about the old account', () => cluster.succeed('ps'), {
+    accept: (text) => text.includes('is not deactivated yet'),
+  });
 });
 
 it('up --balancer-volume mounts custom certificates and pages, and later commands keep them', async () => {

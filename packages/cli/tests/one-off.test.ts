@@ -176,9 +176,7 @@ it('`run` removes its container unstarted after an interruption', async () => {
 });
 
 it('`restart` replaces a node that has a volume, and loses no request', async () => {
-  const lost = await lostDuring(cluster, () =>
-    cluster.succeed('restart', '--watch', '0', '--ready-limit', '600'),
-  );
+  const lost = await lostDuring(cluster, () => cluster.succeed('restart'));
   expect(lost).toEqual([]);
   expect(Object.keys(await cluster.containers())).toEqual(['ha', 's2']);
   const session = shell(`rollcall exec s2 -- sh -c 'echo $COLOR $PORT $(cat /run/secrets/token)'`);

@@ -1,5 +1,5 @@
 import { Cluster, type TestContainer, until } from '@rollcall/testkit';
-import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { readBalancerState } from '../src/cluster/balancer-state.ts';
 import { readStatus } from '../src/cluster/node-status.ts';
 import { connect } from '../src/engine/connect.ts';
@@ -35,12 +35,12 @@ it.each<[string, () => Promise<unknown>]>([
 ])('reads the %s of a balancer again without a new exec', async (_, read) => {
   await until('the first result', read);
   const exec = vi.spyOn(engine, 'exec');
+  onTestFinished(() => exec.mockRestore());
   await until('three reads without an exec', async () => {
     exec.mockClear();
     const results = await Promise.all([read(), read(), read()]);
     return !results.includes(undefined) && exec.mock.calls.length === 0;
   });
-  exec.mockRestore();
 });
 
 it('leaves no process in the container', async () => {
@@ -57,13 +57,16 @@ it('runs the program itself in an image that lacks the loop', async () => {
 
 it('follows a container that is paused, restarted and stopped', async () => {
   await status();
-  const before = await status();
+  const before = await until('a status', status);
   await container.pause();
   expect(await status()).toBeUndefined();
   await container.unpause();
-  expect((await status())?.boot).toBe(before?.boot);
+  expect((await status())?.boot).toBe(before.boot);
   await container.restart({ timeoutSeconds: 0 });
-  expect((await until('a status', status)).boot).not.toBe(before?.boot);
+  // The status file of the previous instance remains until the new one replaces it.
+  await until('the status of the new instance', status, {
+    accept: (seen) => seen !== undefined && seen.boot !== before.boot,
+  });
   await container.stop({ timeoutSeconds: 0 });
   expect(await status()).toBeUndefined();
 });

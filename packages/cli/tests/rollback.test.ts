@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { request, Stage } from '@rollcall/testkit';
+import { request, Stage, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { appImage, ClusterUnderTest, PATIENCE } from './cluster-under-test.ts';
+import { appImage, ClusterUnderTest, PAUSE_MS } from './cluster-under-test.ts';
 import { mostAtOnce } from './running-at-once.ts';
 
 const HOST = 'shop.example.com';
@@ -9,14 +9,17 @@ const HOST = 'shop.example.com';
 /** The tests build on each other: each starts from the state that the previous one left. */
 let stage: Stage;
 let cluster: ClusterUnderTest;
-let image: string;
+let shop: string;
+
+/** Moves one tag to another version of the app. */
+const build = (version: string) => stage.image('moving', `FROM ${shop}\nENV VERSION=${version}\n`);
 
 beforeAll(async () => {
   stage = await Stage.open('rollback');
   cluster = await ClusterUnderTest.open(stage);
-  image = await appImage(stage, 'shop');
+  shop = await appImage(stage, 'shop');
   await cluster.up(
-    ...['--image', image, '--nodes', '1', '--route', HOST, '-e', `HOST=${HOST}`],
+    ...['--image', await build('old'), '--nodes', '1', '--route', HOST, '-e', `HOST=${HOST}`],
     ...['--balancer-env', 'ROLLCALL_WAIT_SECONDS=2'],
   );
 });
@@ -32,14 +35,16 @@ const get = (path: string) =>
 /** Requests some paths in turn during an action. @returns the action's result and the statuses seen */
 async function underTraffic<T>(paths: readonly string[], act: () => Promise<T>): Promise<[T, number[]]> {
   const statuses = new Set<number>();
-  const round = async () => {
-    for (const path of paths) statuses.add((await get(path)).status);
+  const round = async (pauseMs: number) => {
+    for (const path of paths) statuses.add((await get(path).finally(() => sleep(pauseMs))).status);
   };
-  for (let count = 0; count < 30; count += 1) await round();
+  for (let count = 0; count < 30; count += 1) await round(0);
   let isOver = false;
   const client = (async () => {
-    while (!isOver) await Promise.all([round(), sleep(20)]);
+    while (!isOver) await round(PAUSE_MS);
   })();
+  // A failed request is reported after the action.
+  client.catch(() => undefined);
   try {
     return [await act(), [...statuses].sort()];
   } finally {
@@ -50,7 +55,10 @@ async function underTraffic<T>(paths: readonly string[], act: () => Promise<T>):
 
 /** A change that must be rolled back. The watch is so long that only a fault ends it. @returns the error */
 async function rolledBack(...words: string[]): Promise<string> {
-  const before = await cluster.containers();
+  return await rolledBackTo(await cluster.containers(), ...words);
+}
+
+async function rolledBackTo(before: Record<string, string>, ...words: string[]): Promise<string> {
   const { code, stderr } = await cluster.run('up', ...words, '--watch', '500');
   expect({ code, stderr }).toEqual({
     code: 1,
@@ -61,30 +69,22 @@ async function rolledBack(...words: string[]): Promise<string> {
 }
 
 describe('a release that responds with 500', () => {
-  it("is rolled back without any traffic, by a probe with the route's host", async () => {
-    const error = await rolledBack('-e', 'BROKEN=/');
-    expect(error).toContain('s2 fails a request that the old nodes serve [BAD_RESPONSES]');
-    expect(error).toContain(`New: GET http://${HOST}/: 500\n  Old: GET http://${HOST}/: 200`);
-    expect(error).toContain('TypeError in /');
-  });
-
-  it('is rolled back when it hides that behind a redirect to HTTPS', async () => {
-    expect(await rolledBack('-e', 'BROKEN=/', '-e', 'FORCE_HTTPS=1')).toContain(
-      `New: GET https://${HOST}/: 500`,
-    );
-  });
-
-  it.each([
-    ['', []],
-    [', also with compression', ['--set', 'compression=on']],
-  ])('is rolled back by real responses when only one path fails%s', async (_, settings) => {
-    if (settings.length > 0) await cluster.succeed('up', ...settings);
+  async function expectRollbackForOnePath(): Promise<void> {
     const [error] = await underTraffic(['/', '/cart', '/about'], () => rolledBack('-e', 'BROKEN=/cart'));
     expect(error).toMatch(
       /the new nodes of web responded with 5xx to \d+ of \d+ requests, the old ones to 0 of/,
     );
     expect(error).toContain('Requests that failed:\n    GET /cart: 500\n');
+  }
+
+  it("is rolled back without any traffic, by a probe with the route's host that follows a redirect", async () => {
+    const error = await rolledBack('-e', 'BROKEN=/', '-e', 'FORCE_HTTPS=1');
+    expect(error).toContain('s2 fails a request that the old nodes serve [BAD_RESPONSES]');
+    expect(error).toContain(`New: GET https://${HOST}/: 500\n  Old: GET http://${HOST}/: 200`);
+    expect(error).toContain('TypeError in /');
   });
+
+  it('is rolled back by real responses when only one path fails', expectRollbackForOnePath);
 
   it('is deployed with --watch 0, and an app that already had errors can be deployed', async () => {
     expect(await cluster.run('up', '-e', 'BROKEN=/', '--watch', '0')).toMatchObject({ code: 0 });
@@ -94,22 +94,29 @@ describe('a release that responds with 500', () => {
     );
     expect(outcome).toMatchObject({ code: 0 });
     expect((await get('/about')).text()).toBe('2');
-    await cluster.succeed('up', '--env-rm', 'BROKEN');
+  });
+
+  it('is rolled back by real responses with compression, too', async () => {
+    await cluster.succeed('up', '--env-rm', 'BROKEN', '--set', 'compression=on');
+    await expectRollbackForOnePath();
   });
 });
 
-describe('a node that does not become ready', () => {
-  it("is reported with the app's lines and the option that gives it more time", async () => {
-    const error = await rolledBack('-e', 'START_MS=900000', '--ready-limit', '6');
-    expect(error).toMatch(/\[NOT_READY\].*The app's last lines:\n {4}migrating\n.*--ready-limit 300/s);
-    expect(error).not.toContain('"level"');
+it("a node that does not become ready is reported with the app's lines and the options that may help", async () => {
+  const before = await cluster.containers();
+  const change = ['-e', 'ROLLCALL_CHECK=/'];
+  // The timeout must not expire before the app has started, so only a second command, which resumes the first, has one.
+  const first = cluster.start('up', ...change);
+  await until("the app to reject the check's host", () => cluster.ps(), {
+    accept: ({ problems }) => problems.some(({ problem }) => problem.includes('with 400')),
+    everyMs: 1_000,
   });
-
-  it("is pointed to ROLLCALL_CHECK_HOST when the app rejects the check's host", async () => {
-    expect(await rolledBack('-e', 'ROLLCALL_CHECK=/', '--ready-limit', '10')).toContain(
-      '-e ROLLCALL_CHECK_HOST=',
-    );
-  });
+  first.interrupt();
+  await first.outcome;
+  const error = await rolledBackTo(before, ...change, '--ready-limit', '1');
+  expect(error).toMatch(/\[NOT_READY\].*The app's last lines:\n {4}migrating\n.*--ready-limit 300/s);
+  expect(error).toContain('-e ROLLCALL_CHECK_HOST=');
+  expect(error).not.toContain('"level"');
 });
 
 describe('the only node of an HTTP service with a volume', () => {
@@ -123,24 +130,25 @@ describe('the only node of an HTTP service with a volume', () => {
 
   it('is compared with its predecessor, although the two never run together', async () => {
     const most = await mostAtOnce(cluster, 'web', async () => {
-      expect(await rolledBack('-e', 'START_MS=0', '-e', 'BROKEN=/')).toContain('[BAD_RESPONSES]');
+      const error = await rolledBack('-e', 'START_MS=0', '-e', 'BROKEN=/');
+      expect(error).toContain('[BAD_RESPONSES]');
+      expect(error).toContain(`New: GET http://${HOST}/: 500\n  Old: GET http://${HOST}/: 200`);
     });
     expect(most).toBe(1);
     expect((await get('/')).text()).toBe('3');
   });
 
   it('starts first with --order start-first', async () => {
-    const up = () => cluster.succeed('up', '-e', 'START_MS=0', '--order', 'start-first');
+    const up = () =>
+      cluster.succeed('up', '--env-rm', 'START_MS', '--env-rm', 'VERSION', '--order', 'start-first');
     expect(await mostAtOnce(cluster, 'web', up)).toBe(2);
   });
 });
 
 it('rollback restores the image that a tag had, and removes a variable that was added', async () => {
-  const build = (version: string) => stage.image('moving', `FROM ${image}\nENV VERSION=${version}\n`);
-  await cluster.succeed('up', '--image', await build('old'), '--env-rm', 'VERSION');
   await cluster.succeed('up', '--image', await build('new'), '-e', 'BROKEN=/other');
   expect([(await get('/')).text(), (await get('/other')).status]).toEqual(['new', 500]);
-  await cluster.succeed('rollback', '--watch', '0', ...PATIENCE);
+  await cluster.succeed('rollback');
   expect([(await get('/')).text(), (await get('/other')).status]).toEqual(['old', 200]);
   const [last, restored] = JSON.parse(await cluster.succeed('releases', '--json'));
   expect([last.isCurrent, restored.isCurrent]).toEqual([false, true]);

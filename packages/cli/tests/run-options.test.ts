@@ -152,7 +152,7 @@ it('a worker without a port is scaled, shown and drained, and finishes its job',
   await until('its last line', () => cluster.succeed('logs', 'jobs2', '--app'), {
     accept: (text) => text === finished,
   });
-  await cluster.succeed('drain', 'jobs2', '--undo', '--ready-limit', '600');
+  await cluster.succeed('drain', 'jobs2', '--undo');
   await cluster.succeed('scale', '1', '--service', 'jobs');
   expect(Object.keys(await cluster.containers())).toEqual(['ha', 'jobs1', 's1']);
 });

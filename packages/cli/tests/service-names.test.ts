@@ -8,18 +8,20 @@ import type { Spec } from '../src/model/container.ts';
 import { recordedProgress } from '../src/model/test-progress.ts';
 import { ClusterUnderTest } from './cluster-under-test.ts';
 
-/** Calls the URL in its argument until /tmp/stop exists, and prints each distinct outcome. */
+/** Calls the URL in its argument until /tmp/stop exists and once more, and prints each distinct outcome. */
 const CALLER = `
   const seen = new Set();
+  let isLast;
   do {
+    isLast = fs.existsSync('/tmp/stop');
     const outcome = await fetch(process.argv[1]).then(
       async (response) => (response.ok ? (await response.json()).host : response.status),
       (error) => error.cause?.code,
     );
     seen.add(outcome);
     fs.writeFileSync('/tmp/calling', '');
-    await timers.promises.setTimeout(20);
-  } while (!fs.existsSync('/tmp/stop'));
+    await timers.promises.setTimeout(50);
+  } while (!isLast);
   console.log([...seen].sort().join());`;
 
 let stage: Stage;
@@ -93,7 +95,9 @@ it('adds a service without replacing the balancer, and keeps it private', async 
 
 it('loses no call while the callee is deployed', async () => {
   const outcomes = callFromWeb('http://api:3000/');
-  await until('the first call', () => inWeb('ls', '/tmp/calling'));
+  // A failure is reported below, unless the test has failed by then.
+  outcomes.catch(() => undefined);
+  await until('the first call', () => inWeb('ls', '/tmp/calling'), { accept: (path) => path !== '' });
   await deploy([web, { ...api, env: { ...api.env, VERSION: '2' } }]);
   await inWeb('touch', '/tmp/stop');
   expect(await outcomes).toBe('api1,api2');

@@ -79,7 +79,7 @@ it('scale changes the nodes of one service', async () => {
   const { shop2, ...others } = await cluster.containers();
   expect(others).toEqual(before);
   expect(shop2).toBeDefined();
-  expect(await at('shop.example')).toEqual(['shop1', 'shop2']);
+  await cluster.expectServedBy(['shop1', 'shop2'], cluster.http, 'shop.example');
 });
 
 it('up without options changes nothing', async () => {
@@ -91,17 +91,20 @@ it('up without options changes nothing', async () => {
 it('deploy replaces the nodes of one service, and no service loses a request', async () => {
   const good = await imageWith(stage, 'good', 'ENV VERSION=2');
   const { 'api2-1': api, raw1 } = await cluster.containers();
-  const deployed = () => cluster.succeed('deploy', good, '--service', 'shop', '--at-a-time', '2');
+  const deployed = () =>
+    cluster.succeed('deploy', good, '--service', 'shop', '--at-a-time', '2', '--watch', '1');
   expect(await lostDuring(cluster, deployed, ['shop.example', 'api.example'])).toEqual([]);
   const after = await cluster.containers();
   expect(Object.keys(after)).toEqual(['ha', 'api2-1', 'raw1', 'shop3', 'shop4']);
   expect(after).toMatchObject({ 'api2-1': api, raw1 });
-  expect(await at('shop.example')).toEqual(['shop3', 'shop4']);
+  await cluster.expectServedBy(['shop3', 'shop4'], cluster.http, 'shop.example');
 });
 
 it('up with other routes replaces the nodes, which then have the new routes', async () => {
   const routes = `api.example,new.example`;
-  await cluster.succeed('up', '--service', 'api2', '--route', routes);
+  // The last test changes these settings.
+  const settings = ['--set', 'redirect-slash=remove', '--set', 'max-body=1MB'];
+  await cluster.succeed('up', '--service', 'api2', '--route', routes, ...settings);
   expect(Object.keys(await cluster.containers())).toContain('api2-2');
   expect(await at('api.example')).toEqual(['api2-2']);
   expect(await at('new.example')).toEqual(['api2-2']);
@@ -136,7 +139,7 @@ it('a route that another service has is refused with the reason, and the older s
     { by: 'ha', service: 'rival', route: 'shop.example', heldBy: 'shop' },
   ]);
   expect(await cluster.succeed('ps')).toContain('Rejected routes\n  shop.example for rival (at ha): it ');
-  expect(await at('shop.example')).toEqual(['shop3', 'shop4']);
+  await cluster.expectServedBy(['shop3', 'shop4'], cluster.http, 'shop.example');
 });
 
 it('deploy of a service without a route fails, and removes the new nodes', async () => {
@@ -185,26 +188,30 @@ it('down --service removes one service completely and does not change the others
 });
 
 it('settings, maintenance and why an address is answered as it is', async () => {
+  const untilAnswered = (status: string) =>
+    until(status, () => at('new.example'), { accept: (answers) => answers.join() === status });
+  const why = () => cluster.succeed('why', 'http://new.example/a/');
+  expect(await why()).toContain('redirected to http://new.example/a: 308');
   await cluster.succeed(
     'up',
     '--service',
     'api2',
     '--set',
-    'redirect-slash=remove',
+    'redirect-slash=',
     '--set',
     'basic-auth=anna:secret',
   );
-  await cluster.succeed('up', '--service', 'api2', '--set', 'redirect-slash=');
-  const report = await cluster.succeed('why', 'http://new.example/a/');
+  await untilAnswered('status 401');
+  const report = await until('the new settings', why, { accept: (text) => text.includes('rejected: 401') });
   expect(report).toContain('Service:   api2 (route new.example)\n');
   expect(report).toContain('requests without a valid user name and password are rejected: 401');
-  expect(report).not.toContain('308');
-  const untilAnswered = (status: string) =>
-    until(status, () => at('new.example'), { accept: (answers) => answers.join() === status });
-  await untilAnswered('status 401');
+  expect(report).toContain('bodies larger than 1');
+  expect(report).not.toContain('redirected');
   await cluster.succeed('maintenance', 'api2');
   await untilAnswered('status 503');
-  expect(await cluster.succeed('ps')).toMatch(/^SERVICE api2 .* in maintenance$/m);
+  await until('ps to show the maintenance', () => cluster.succeed('ps'), {
+    accept: (text) => /^SERVICE api2 .* in maintenance$/m.test(text),
+  });
   await cluster.succeed('maintenance', 'api2', '--undo');
   await untilAnswered('status 401');
   expect(await cluster.run('up', '--service', 'api2', '--set', 'max-bodi=1')).toMatchObject({

@@ -64,7 +64,7 @@ it('a balancer that does not work in the new version is brought back in the old 
   expect({ code, stderr }).toEqual({ code: 1, stderr: expect.stringContaining('ha was rolled back') });
   const { ha: _, ...others } = before;
   expect(await cluster.containers()).toMatchObject(others);
-  for (const port of ports) expect(await cluster.answering(`${port}`)).toEqual(['s1', 'shop']);
+  for (const port of ports) await cluster.expectServedBy(['s1', 'shop'], `${port}`);
 });
 
 it('everything is replaced by the new version without losing a request', async () => {
@@ -72,7 +72,7 @@ it('everything is replaced by the new version without losing a request', async (
   const before = await cluster.containers();
   let output = '';
   const upgrade = async () => {
-    output = await cluster.succeed('upgrade');
+    output = await cluster.succeed('upgrade', '--watch', '1');
   };
   expect(await lostDuring(cluster, upgrade, ['127.0.0.1', 'mine.test'], ports)).toEqual([]);
   const after = await cluster.containers();

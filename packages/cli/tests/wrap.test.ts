@@ -46,7 +46,7 @@ async function start(image: string, options: Partial<ContainerOptions> = {}): Pr
 async function startNode(image: string, options?: Partial<ContainerOptions>): Promise<TestContainer> {
   const node = await start(image, options);
   await until('the node to be healthy', async () => {
-    return (await node.exec(['test', '-e', '/run/rollcall/healthy'])).exitCode === 0;
+    return (await node.list('/run/rollcall')).includes('healthy');
   });
   return node;
 }
