@@ -1,7 +1,7 @@
 /** The Django example, from a clean checkout to a server that has only Docker and sshd, and through its bad days. */
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
-import { AcmeServer, copyExample, outerEnvironment, Stage, until } from '@rollcall/testkit';
+import { AcmeServer, copyExample, outerEnvironment, Stage, until, withPackages } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { dockerCommand, dockerTool } from './docker-tool.ts';
 import { GuestbookClient } from './guestbook-client.ts';
@@ -10,23 +10,44 @@ import { randomLetters, removeNamed } from './named.ts';
 import { RemoteServer } from './remote-server.ts';
 import { Terminal } from './terminal.ts';
 
-const INSTALL =
-  'apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends';
+const DEBIAN = 'rollcall/debian:trixie';
+
+/**
+ * Continues a Dockerfile with only these paths, their libraries and a shell. Every deploy exports the app's image, so
+ * its size dominates this test.
+ */
+function only(paths: string): string {
+  return `RUN set -eu; paths="$(echo /etc /usr/bin/sh /usr/bin/dash /usr/share/zoneinfo ${paths})"; \\
+  libraries=$(find $paths -type f -executable -o -name '*.so*' | xargs ldd 2> /dev/null | grep -o '/[^ ]* (' | tr -d '(' | sort -u); \\
+  mkdir -p /only/usr/lib /only/usr/lib64; mkdir -m 1777 /only/tmp; find / -maxdepth 1 -type l -exec cp -a {} /only ';'; \\
+  cp -aL --parents $(echo "$libraries" | sed 's|^/lib|/usr/lib|') /only; cp -a --parents --remove-destination $paths /only
+FROM scratch
+COPY --from=0 /only/ /
+`;
+}
 
 /** Stands in for the official Python image. Builds cannot reach PyPI, so Debian provides the requirements. */
-const PYTHON = `FROM rollcall/debian:trixie
-RUN ${INSTALL} gunicorn python3-django python3-psycopg`;
+const PYTHON = `${withPackages(['gunicorn', 'python3-django', 'python3-psycopg'], DEBIAN)}
+RUN cd /usr/lib/python3/dist-packages/django && rm -r contrib && find conf/locale -name '*.po' -delete
+${only('/usr/bin/python3* /usr/bin/gunicorn /usr/lib/python3* /usr/lib/*/libpq.so* /usr/sbin/ldconfig')}`;
 
-/** Stands in for the official PostgreSQL image, with the same data directory and password variable. */
-const POSTGRES = `FROM rollcall/debian:trixie
-ENV PATH=/usr/lib/postgresql/17/bin:$PATH PGDATA=/var/lib/postgresql/data
-RUN mkdir /etc/postgresql-common && echo 'create_main_cluster = false' > /etc/postgresql-common/createcluster.conf \\
-  && ${INSTALL} -o Dpkg::Options::=--force-confold postgresql-17 \\
-  && install -d -o postgres -g postgres -m 700 $PGDATA
+const POSTGRES_LIBRARIES = ['libicu76', 'libpq5', 'libreadline8t64', 'libxml2'];
+
+/**
+ * Stands in for the official PostgreSQL image, with the same data directory and password variable. The packages are only
+ * unpacked, because they depend on LLVM and Perl.
+ */
+const POSTGRES = `${withPackages(POSTGRES_LIBRARIES, DEBIAN)}
+RUN get='apt-get download postgresql-17 postgresql-client-17'; $get || { apt-get update && $get; }
+RUN for file in *.deb; do dpkg-deb --extract $file /; done && rm -r /usr/lib/postgresql/17/lib/bitcode /usr/lib/postgresql/17/lib/llvmjit* \\
+  && useradd postgres
+${only('/usr/lib/postgresql /usr/share/postgresql /usr/bin/printenv /usr/bin/locale /usr/bin/install')}
+ENV PATH=/usr/lib/postgresql/17/bin:/usr/bin PGDATA=/var/lib/postgresql/data
+RUN install -d -o postgres -g postgres -m 700 $PGDATA /var/run/postgresql
 USER postgres
 EXPOSE 5432
 STOPSIGNAL SIGINT
-CMD printenv POSTGRES_PASSWORD > /tmp/password && initdb --no-sync --encoding=UTF8 --pwfile=/tmp/password \\
+CMD printenv POSTGRES_PASSWORD > /tmp/password && initdb --no-sync --set scram_iterations=1 --encoding=UTF8 --pwfile=/tmp/password \\
   && echo 'host all all all scram-sha-256' >> $PGDATA/pg_hba.conf; exec postgres -h '*'`;
 
 const DOMAIN = 'guestbook.rollcall.test';
@@ -204,9 +225,9 @@ test('a rollback needs neither the sources nor the secrets', async () => {
 });
 
 test('every acknowledged entry is in the database', async () => {
+  await until('enough entries', () => client.acknowledged.length, { accept: (count) => count > 50 });
   await client.stop();
   const stored = new Set((await sql('SELECT id FROM guestbook_entry')).split('\n').map(Number));
-  expect(client.acknowledged.length).toBeGreaterThan(50);
   expect(client.acknowledged.filter((id) => !stored.has(id))).toEqual([]);
   expect(client.takeFailures()).toEqual([]);
 });

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { TLSSocket } from 'node:tls';
 
 /** The pause between two writes. Each costs Django a database connection. */
-const PAUSE_MS = 100;
+const PAUSE_MS = 250;
 const TIMEOUT_MS = 60_000;
 
 /** Writes to the Django example over HTTPS, and accounts for every request. */
