@@ -1,22 +1,20 @@
 import { execFile, spawn } from 'node:child_process';
 import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { type Docker, dockerAt, progressError } from '@rollcall/docker';
-import { type Stage, type TestContainer, until } from '@rollcall/testkit';
+import type { Docker } from '@rollcall/docker';
+import type { Stage } from '@rollcall/testkit';
 import { dockerTool, newestDockerRoot } from './docker-tool.ts';
+import { NestedEngine, requireSuccess } from './nested-engine.ts';
 import { workspace } from './packed.ts';
-import { START } from './swarm-host.ts';
 
-const ENGINE_PORT = 2375;
 /** The default port of a balancer. */
 const WEB_PORT = 8080;
 const ROLLCALL = join(workspace, 'packages', 'cli', 'bin', 'rollcall.js');
 
 /** The links are those that the packages' installation scripts would create. */
-const START_ENGINE = `ln -s mawk /usr/bin/awk
-for name in iptables ip6tables; do ln -s xtables-nft-multi /usr/sbin/$name; done
-${START.trim()} --feature containerd-snapshotter=true --host unix:///var/run/docker.sock \\
-  --host tcp://0.0.0.0:${ENGINE_PORT} --tls=false`;
+const PREPARE = `mkdir /links; PATH=$PATH:/links
+ln -s /usr/bin/mawk /links/awk
+for name in iptables ip6tables; do ln -s /usr/sbin/xtables-nft-multi /links/$name; done`;
 
 /**
  * Debian's newest Docker with the containerd image store, the default of new installations. It runs in a container,
@@ -25,48 +23,48 @@ ${START.trim()} --feature containerd-snapshotter=true --host unix:///var/run/doc
 export class ContainerdHost {
   /** A client for the host's engine. */
   readonly client: Docker;
-  readonly #container: TestContainer;
+  readonly #engine: NestedEngine;
   readonly #compose: string;
 
   /** @param images are copied from the tests' engine */
   static async start(stage: Stage, images: readonly string[]): Promise<ContainerdHost> {
-    const [image, compose] = await Promise.all([importRoot(stage), dockerTool('docker-compose')]);
-    const container = await stage.run({
-      image,
-      privileged: true,
-      ports: [ENGINE_PORT, WEB_PORT],
-      cmd: ['sh', '-c', START_ENGINE],
+    const [root, compose] = await Promise.all([newestDockerRoot(), dockerTool('docker-compose')]);
+    const engine = await NestedEngine.start(stage, {
+      image: await importWithoutUsr(stage, root),
+      binds: [`${root}/usr:/usr:ro`],
+      ports: [WEB_PORT],
+      prepare: PREPARE,
+      flags: '--feature containerd-snapshotter=true',
     });
-    const host = new ContainerdHost(container, compose);
-    await until('the engine with the containerd image store', () => host.client.version(), {
-      limitMs: 300_000,
-    });
-    const archive = await stage.docker.getImages({ names: images });
-    await requireSuccess(host.client, await host.client.loadImage(archive));
-    return host;
+    await engine.load(await stage.docker.getImages({ names: images }));
+    return new ContainerdHost(engine, compose);
   }
 
-  private constructor(container: TestContainer, compose: string) {
-    this.#container = container;
+  private constructor(engine: NestedEngine, compose: string) {
+    this.#engine = engine;
     this.#compose = compose;
-    this.client = dockerAt({ DOCKER_HOST: this.address });
+    this.client = engine.client;
   }
 
   /** Where this machine reaches port 8080 of the host. */
   get url(): string {
-    return `http://127.0.0.1:${this.#container.port(WEB_PORT)}/`;
+    return `http://127.0.0.1:${this.#engine.container.port(WEB_PORT)}/`;
   }
 
   /** Runs the host's own `docker`. @returns its trimmed output */
   async docker(...args: string[]): Promise<string> {
-    const { exitCode, stdout, stderr } = await this.#container.exec(['docker', ...args]);
-    if (exitCode === 0) return stdout.trim();
-    throw new Error(`docker ${args.join(' ')} exited with code ${exitCode}: ${stderr || stdout}`);
+    return await this.#engine.run('docker', ...args);
+  }
+
+  /** The size of the engine's data, which has a file system of its own. */
+  async usedBytes(): Promise<number> {
+    const table = await this.#engine.run('df', '--block-size=1', '--output=used', '/var/lib/docker');
+    return Number(table.split('\n').at(-1));
   }
 
   /** Runs `docker build` on the host, which attaches a provenance attestation as it does for users. */
   async build(tag: string, dockerfile: string, ...options: string[]): Promise<void> {
-    await this.#container.writeFiles({ '/context/Dockerfile': dockerfile });
+    await this.#engine.container.writeFiles({ '/context/Dockerfile': dockerfile });
     await this.docker('build', '--quiet', '--tag', tag, ...options, '/context');
   }
 
@@ -82,7 +80,7 @@ export class ContainerdHost {
 
   /** For DOCKER_HOST on this machine. */
   get address(): string {
-    return `tcp://127.0.0.1:${this.#container.port(ENGINE_PORT)}`;
+    return this.#engine.address;
   }
 
   async #run(file: string, args: readonly string[]): Promise<string> {
@@ -99,24 +97,13 @@ export class ContainerdHost {
   }
 }
 
-/** @returns the name of an image with the engine */
-async function importRoot(stage: Stage): Promise<string> {
+/** Nearly all files are in /usr, which is cheaper to mount than to import. @returns the image's name */
+async function importWithoutUsr(stage: Stage, root: string): Promise<string> {
   const repo = `${stage.id}-containerd-host`;
   const labels = Object.entries(stage.labels).map(([name, value]) => `${name}=${JSON.stringify(value)}`);
-  const changes = [`LABEL ${labels.join(' ')}`, 'VOLUME /var/lib/docker'].join('\n');
-  const tar = spawn('tar', [
-    '--create',
-    '--directory',
-    await newestDockerRoot(),
-    '--exclude=./usr/share',
-    '.',
-  ]);
+  const changes = `LABEL ${labels.join(' ')}`;
+  const tar = spawn('tar', ['--create', '--directory', root, '--exclude=./usr/*', '.']);
   stage.ownImage(repo);
   await requireSuccess(stage.docker, await stage.docker.importImage(tar.stdout, { repo, changes }));
   return repo;
-}
-
-async function requireSuccess(docker: Docker, progress: NodeJS.ReadableStream): Promise<void> {
-  const problem = await progressError(docker, progress);
-  if (problem !== undefined) throw new Error(problem);
 }

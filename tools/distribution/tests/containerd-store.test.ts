@@ -3,12 +3,14 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { AMPLE_TIME, request, Stage, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { callApi } from '../../../packages/cli/src/engine/call-api.ts';
 import { connect, connectTo } from '../../../packages/cli/src/engine/connect.ts';
 import { shipImage } from '../../../packages/cli/src/images/ship/ship.ts';
 import { recordedProgress } from '../../../packages/cli/src/model/test-progress.ts';
+import { VERSION } from '../../../packages/cli/src/model/version.ts';
 import { ContainerdHost } from './containerd-host.ts';
 
-const OWN_IMAGES = ['haproxy', 'webapp', 'sidecar', 'runtime'].map((name) => `rollcall/${name}:latest`);
+const OWN_IMAGES = ['haproxy', 'webapp', 'sidecar', 'runtime'].map((name) => `rollcall/${name}`);
 const PATIENCE = ['--ready-limit', '600'];
 const QUICKLY = [...PATIENCE, '--watch', '1'];
 const AMPLE = Object.entries(AMPLE_TIME).flatMap(([name, value]) => ['--env', `${name}=${value}`]);
@@ -108,7 +110,9 @@ describe('a cluster', () => {
   it('keeps the wrapped images of the last versions, and no build cache for them', async () => {
     await host.docker('tag', 'shop', 'shop:v3-node');
     const own = await idOf('shop:v3-node');
-    for (const version of ['v2', 'v3', 'v4', 'v5']) {
+    // The broken version, which the next three displace.
+    expect(await imageNames()).toContain('shop:node');
+    for (const version of ['v3', 'v4', 'v5']) {
       await host.build(`shop:${version}`, app(version));
       await host.rollcall('deploy', `shop:${version}`, ...QUICKLY);
     }
@@ -116,19 +120,26 @@ describe('a cluster', () => {
     expect((await imageNames()).filter((name) => /^(shop|rollcall-node|<none>):/.test(name))).toEqual([
       // The name shop:v3-node was taken.
       expect.stringMatching(/^rollcall-node:/),
-      ...['latest', 'v2', 'v3', 'v3-node', 'v4', 'v4-node', 'v5', 'v5-node'].map((tag) => `shop:${tag}`),
+      ...['latest', 'v3', 'v3-node', 'v4', 'v4-node', 'v5', 'v5-node'].map((tag) => `shop:${tag}`),
     ]);
     expect(await idOf('shop:v3-node')).toBe(own);
-    const { BuildCache }: { BuildCache: { Description: string }[] } = await host.client.df();
+    const { BuildCache } = await callApi<{ BuildCache: { Description: string }[] }>(
+      host.client,
+      'GET',
+      '/system/df',
+      { type: 'build-cache' },
+    );
     expect(BuildCache.filter(({ Description }) => Description.includes('--from=runtime'))).toEqual([]);
-    expect(BuildCache.some(({ Description }) => Description.includes('echo -n v2'))).toBe(true);
+    expect(BuildCache.some(({ Description }) => Description.includes('echo -n v3'))).toBe(true);
   });
 
   it('releases its images when it is removed', async () => {
-    const { LayersSize: before } = await host.client.df();
+    const before = await host.usedBytes();
     await host.rollcall('down');
     expect(await keptNames()).toEqual([]);
-    expect((await host.client.df()).LayersSize).toBeLessThan(before - 100 * MEGABYTE);
+    await until('the space to be freed', async () => before - (await host.usedBytes()), {
+      accept: (freed) => freed > 100 * MEGABYTE,
+    });
   });
 });
 
@@ -208,13 +219,6 @@ describe('a project of Compose', () => {
   });
 });
 
-it('warns when it wraps an image of another architecture', async () => {
-  const foreign = process.arch === 'arm64' ? 'amd64' : 'arm64';
-  const dockerfile = 'FROM scratch\nCOPY Dockerfile /app\nEXPOSE 80\nCMD ["/app"]\n';
-  await host.build('foreign', dockerfile, '--platform', `linux/${foreign}`);
-  expect(await host.rollcall('wrap', 'foreign')).toContain(`Warning: foreign is built for ${foreign}`);
-});
-
 it('exchanges only missing layers with another engine, unless it has them in another compression', async () => {
   const [own, containerd] = await Promise.all([connect(), connectTo(host.address)]);
   const progress = recordedProgress();
@@ -235,10 +239,35 @@ it('exchanges only missing layers with another engine, unless it has them in ano
   await host.build('third', `FROM ${second}\nWORKDIR /third\n`);
 });
 
-it('saves and loads its images', async () => {
-  const archive = join(await stage.folder(), 'images.tar');
-  await host.rollcall('images', 'save', archive);
-  await host.docker('rmi', ...OWN_IMAGES);
-  await host.rollcall('images', 'load', archive);
-  expect(await imageNames()).toEqual(expect.arrayContaining(OWN_IMAGES));
+describe("with small substitutes for Rollcall's images", () => {
+  beforeAll(async () => {
+    for (const name of OWN_IMAGES) {
+      const dockerfile = [
+        'FROM scratch',
+        `COPY --from=rollcall/runtime ${BUSYBOX} ${BUSYBOX}`,
+        // A wrap copies these directories.
+        'WORKDIR /run',
+        'WORKDIR /var/log',
+        `LABEL org.opencontainers.image.title=${name} org.opencontainers.image.version=${VERSION}`,
+      ];
+      await host.build(name, dockerfile.join('\n'));
+    }
+  });
+
+  it('warns when it wraps an image of another architecture', async () => {
+    const foreign = process.arch === 'arm64' ? 'amd64' : 'arm64';
+    const dockerfile = 'FROM scratch\nCOPY Dockerfile /app\nEXPOSE 80\nCMD ["/app"]\n';
+    await host.build('foreign', dockerfile, '--platform', `linux/${foreign}`);
+    expect(await host.rollcall('wrap', 'foreign')).toContain(`Warning: foreign is built for ${foreign}`);
+  });
+
+  it('saves and loads its images', async () => {
+    const ids = () => host.docker('image', 'inspect', '--format', '{{.Id}}', ...OWN_IMAGES);
+    const before = await ids();
+    const archive = join(await stage.folder(), 'images.tar');
+    await host.rollcall('images', 'save', archive);
+    await host.docker('rmi', ...OWN_IMAGES);
+    await host.rollcall('images', 'load', archive);
+    expect(await ids()).toBe(before);
+  });
 });

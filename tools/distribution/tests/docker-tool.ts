@@ -20,7 +20,7 @@ const PROGRAMS = {
 };
 
 const ENGINE_PACKAGES = [
-  ...['docker.io', 'docker-cli', 'docker-buildx', 'containerd', 'runc', 'iptables'],
+  ...['docker.io', 'docker-cli', 'docker-buildx', 'containerd', 'runc', 'iptables', 'pigz'],
   ...['base-files', 'coreutils', 'dash', 'mawk', 'mount', 'sed'],
 ];
 

@@ -1,17 +1,16 @@
-import { type ContainerOptions, type Stage, type TestContainer, until } from '@rollcall/testkit';
-import { INSTALL_SSH, SSHD, SshServer } from './ssh-server.ts';
-import { DOCKERFILE, START } from './swarm-host.ts';
+import type { ContainerOptions, Stage } from '@rollcall/testkit';
+import { hostImage, NestedEngine } from './nested-engine.ts';
+import { SSHD, SshServer } from './ssh-server.ts';
 
 /** The rule has no target, so it only counts. */
-const START_SERVER = `iptables --append INPUT --protocol tcp --dport 22
-${SSHD.join(' ')} &
-${START}`;
+const PREPARE = `iptables --append INPUT --protocol tcp --dport 22
+${SSHD.join(' ')} &`;
 
 /** A server with only Docker and sshd: a container, which the stage removes with everything on its engine. */
 export class RemoteServer {
   /** The engine's address, for an `ssh` from `bin`. */
   readonly host = 'ssh://server';
-  readonly #container: TestContainer;
+  readonly #engine: NestedEngine;
   readonly #ssh: SshServer;
 
   /** @param ports the server's ports that this machine needs to reach */
@@ -19,21 +18,17 @@ export class RemoteServer {
     stage: Stage,
     { ports = [], ...networking }: Pick<ContainerOptions, 'ports' | 'network' | 'aliases'> = {},
   ): Promise<RemoteServer> {
-    const container = await stage.run({
-      image: await stage.image('server', DOCKERFILE + INSTALL_SSH),
+    const engine = await NestedEngine.start(stage, {
+      image: await hostImage(stage),
       ...networking,
-      privileged: true,
       ports: [22, ...ports],
-      cmd: ['sh', '-c', START_SERVER],
+      prepare: PREPARE,
     });
-    const ssh = await SshServer.attach(stage, stage.docker.getContainer(container.id));
-    const server = new RemoteServer(container, ssh);
-    await until('the engine of the server', () => server.shell('docker version'), { limitMs: 300_000 });
-    return server;
+    return new RemoteServer(engine, await SshServer.attach(stage, engine.container));
   }
 
-  private constructor(container: TestContainer, ssh: SshServer) {
-    this.#container = container;
+  private constructor(engine: NestedEngine, ssh: SshServer) {
+    this.#engine = engine;
     this.#ssh = ssh;
   }
 
@@ -44,7 +39,7 @@ export class RemoteServer {
 
   /** The port of 127.0.0.1 that leads to a port which the server publishes on all of its addresses. */
   port(serverPort: number): number {
-    return this.#container.port(serverPort);
+    return this.#engine.container.port(serverPort);
   }
 
   /**
@@ -54,9 +49,7 @@ export class RemoteServer {
    * @throws Error if it fails
    */
   async shell(script: string): Promise<string> {
-    const { exitCode, stdout, stderr } = await this.#container.exec(['sh', '-c', script]);
-    if (exitCode === 0) return stdout.trim();
-    throw new Error(`\`${script}\` exited with code ${exitCode} on the server: ${stderr || stdout}`);
+    return await this.#engine.run('sh', '-c', script);
   }
 
   /** Breaks every SSH connection. */

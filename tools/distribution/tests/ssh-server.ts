@@ -1,20 +1,17 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { type Container, entriesOf, execIn, outputOf } from '@rollcall/docker';
-import { type Stage, until } from '@rollcall/testkit';
+import { entriesOf } from '@rollcall/docker';
+import { type Stage, type TestContainer, until } from '@rollcall/testkit';
+import { hostImage } from './nested-engine.ts';
 
-/** The image also provides the client, with its loader and libraries, because this machine may have no ssh. */
-export const INSTALL_SSH = `RUN apt-get update && apt-get install --yes docker-cli openssh-client openssh-server procps
-RUN set -eu; mkdir -p /client /run/sshd /root/.ssh; cd /client; \\
-    cp /usr/bin/ssh $(ldd /usr/bin/ssh | grep -o '/[^ ]*') /etc/ssh/ssh_host_ed25519_key.pub .; mv ld-linux* loader; \\
-    ssh-keygen -q -t ed25519 -N '' -f key; cp key.pub /root/.ssh/authorized_keys
-`;
+/** A login is in this file before its session starts, whereas the container's log lags behind. */
+const LOG = '/sshd.log';
 
 /** Penalties would lock the tests out after those that fail to log in. */
-export const SSHD = ['/usr/sbin/sshd', '-D', '-e', '-o', 'PerSourcePenalties=no'];
+export const SSHD = ['/usr/sbin/sshd', '-D', '-E', LOG, '-o', 'PerSourcePenalties=no'];
 
 /** The host names that a test can use. The first match of a setting wins. */
-const clientConfig = (directory: string, port: string) => `
+const clientConfig = (directory: string, port: number) => `
 Host unknown-key
   HostKeyAlias unknown
 Host changed-key
@@ -47,32 +44,27 @@ Host *
 export class SshServer {
   /** For PATH: has an `ssh` that reads the configuration above instead of ~/.ssh/config. */
   readonly bin: string;
-  readonly #container: Container;
+  readonly #container: TestContainer;
 
   /** Starts one whose `docker` uses the engine of the tests. */
   static async start(stage: Stage, engineSocket: string): Promise<SshServer> {
-    const container = await stage.docker.createContainer({
-      Image: await stage.image('sshd', `FROM rollcall/os\n${INSTALL_SSH}`),
-      Cmd: SSHD,
-      Labels: stage.labels,
-      ExposedPorts: { '22/tcp': {} },
-      HostConfig: {
-        Binds: [`${engineSocket}:/run/docker.sock`],
-        PortBindings: { '22/tcp': [{ HostIp: '127.0.0.1', HostPort: '' }] },
-      },
+    const container = await stage.run({
+      image: await hostImage(stage),
+      cmd: SSHD,
+      ports: [22],
+      binds: [`${engineSocket}:/run/docker.sock`],
     });
-    await container.start();
     return await SshServer.attach(stage, container);
   }
 
-  /** @param container runs `SSHD` from an image with `INSTALL_SSH`, and publishes port 22 */
-  static async attach(stage: Stage, container: Container): Promise<SshServer> {
-    const server = new SshServer(container, await installClient(container, await stage.folder()));
+  /** @param container runs `SSHD` from `hostImage`, and publishes port 22 */
+  static async attach(stage: Stage, container: TestContainer): Promise<SshServer> {
+    const server = new SshServer(container, await installClient(stage, container));
     await until('sshd to listen', async () => (await server.#log()).includes('Server listening'));
     return server;
   }
 
-  private constructor(container: Container, bin: string) {
+  private constructor(container: TestContainer, bin: string) {
     this.#container = container;
     this.bin = bin;
   }
@@ -93,23 +85,20 @@ export class SshServer {
 
   /** Runs a script in the server's container. @returns its stdout */
   async shell(script: string): Promise<string> {
-    return (await execIn(this.#container, ['sh', '-c', script])).stdout;
-  }
-
-  async remove(): Promise<void> {
-    await this.#container.remove({ force: true });
+    return (await this.#container.exec(['sh', '-c', script])).stdout;
   }
 
   async #log(): Promise<string> {
-    return (await outputOf([await this.#container.logs({ stderr: true })])).stderr;
+    return (await this.#container.readFile(LOG)) ?? '';
   }
 }
 
 /** @returns the directory of the `ssh` command */
-async function installClient(container: Container, directory: string): Promise<string> {
+async function installClient(stage: Stage, container: TestContainer): Promise<string> {
+  const directory = await stage.folder();
   const at = (name: string) => join(directory, name);
   for (const { path, type, content, mode } of await entriesOf(
-    await container.getArchive({ path: '/client' }),
+    await stage.docker.getContainer(container.id).getArchive({ path: '/client' }),
   )) {
     if (type === 'file') await writeFile(at(basename(path)), content, { mode });
   }
@@ -117,8 +106,7 @@ async function installClient(container: Container, directory: string): Promise<s
     ['ssh_host_ed25519_key.pub', 'key.pub'].map((name) => readFile(at(name), 'utf8')),
   );
   await writeFile(at('known_hosts'), `server ${hostKey}changed ${otherKey}`);
-  const { Ports } = (await container.inspect()).NetworkSettings;
-  await writeFile(at('config'), clientConfig(directory, Ports['22/tcp']?.[0]?.HostPort ?? ''));
+  await writeFile(at('config'), clientConfig(directory, container.port(22)));
   const ssh = `${at('loader')} --library-path ${directory} --argv0 ssh ${at('ssh')} -F ${at('config')}`;
   await mkdir(at('bin'));
   await writeFile(at('bin/ssh'), `#!/bin/sh\nexec ${ssh} "$@"\n`, { mode: 0o755 });

@@ -1,4 +1,4 @@
-import { execFile, spawn } from 'node:child_process';
+import { type ChildProcessWithoutNullStreams, execFile, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { readdir } from 'node:fs/promises';
@@ -7,7 +7,7 @@ import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { archiveOf, type Docker, dockerAt, entriesOf, execIn, findEngine, linesOf } from '@rollcall/docker';
 import { buildImage, connectEngine } from '@rollcall/engine';
-import { request, Stage, threeFreePorts, until } from '@rollcall/testkit';
+import { AMPLE_TIME, request, Stage, threeFreePorts, until } from '@rollcall/testkit';
 import {
   afterAll,
   afterEach,
@@ -23,6 +23,7 @@ import { workspace } from './packed.ts';
 import { SshServer } from './ssh-server.ts';
 
 const ROLLCALL = join(workspace, 'bin/rollcall.js');
+const AMPLE = Object.entries(AMPLE_TIME).flatMap(([name, value]) => ['--env', `${name}=${value}`]);
 const run = promisify(execFile);
 
 let stage: Stage;
@@ -40,10 +41,7 @@ beforeAll(async () => {
   });
   idle = (await container.inspect()).Id;
 });
-afterAll(async () => {
-  await server?.remove();
-  await stage?.close();
-});
+afterAll(() => stage?.close());
 beforeEach(() => {
   vi.stubEnv('PATH', [server.bin, process.env['PATH']].join(delimiter));
   vi.stubEnv('DOCKER_HOST', 'ssh://server');
@@ -117,6 +115,7 @@ describe('connecting', () => {
 
   test('uses a master that the user has started', async () => {
     const master = spawn('ssh', ['-M', 'own-master', 'echo ready; cat']);
+    onTestFinished(() => void master.kill());
     await once(master.stdout, 'data');
     expect(await loginsDuring(() => connect('own-master').ping())).toBe(0);
   });
@@ -206,19 +205,23 @@ describe('the client', () => {
 test('the command starts a cluster, and releases its lock after Ctrl-C', async () => {
   const [http, stats] = await threeFreePorts();
   const cluster = ['--cluster', stage.id];
-  const up = ['up', ...cluster, '--http', http, '--stats', stats, '--nodes', '1', '--ready-limit', '600'];
+  const ports = ['--http', http, '--stats', stats];
+  const up = ['up', ...cluster, ...ports, '--nodes', '1', '--ready-limit', '600', ...AMPLE];
+  let stuck: ChildProcessWithoutNullStreams | undefined;
   try {
     await rollcall(...up);
     expect((await request(`http://127.0.0.1:${http}/`)).status).toBe(200);
 
     // A terminal sends Ctrl-C to the whole process group.
-    const stuck = spawn(process.execPath, [ROLLCALL, ...up, '--env', 'ROLLCALL_CHECK=/absent'], {
+    stuck = spawn(process.execPath, [ROLLCALL, ...up, '--env', 'ROLLCALL_CHECK=/absent'], {
       detached: true,
     });
     const exited = once(stuck, 'exit');
     let stderr = '';
     stuck.stderr.on('data', (chunk) => (stderr += chunk));
-    await until('the command to wait for the node', async () => stderr.includes('waiting for'));
+    await until('the command to wait for the node', () => stderr, {
+      accept: (text) => text.includes('waiting for'),
+    });
     process.kill(-Number(stuck.pid), 'SIGINT');
     expect(await exited).toEqual([130, null]);
     const locks = await stage.docker.listContainers({
@@ -228,6 +231,7 @@ test('the command starts a cluster, and releases its lock after Ctrl-C', async (
     expect(locks).toEqual([]);
     await untilDisconnected();
   } finally {
+    stuck?.kill('SIGINT');
     await rollcall('down', ...cluster);
   }
 });

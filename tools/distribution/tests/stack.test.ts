@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { TLSSocket } from 'node:tls';
 import { Load } from '@rollcall/churn';
 import { until } from '@rollcall/testkit';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { workspace } from './packed.ts';
 import { LOCAL_HOST, Swarm } from './swarm.ts';
 import type { SwarmHost } from './swarm-host.ts';
@@ -18,6 +18,9 @@ const LIMIT_MS = 1_500_000;
 beforeAll(async () => {
   swarm = await Swarm.open('swarm');
 }, LIMIT_MS);
+afterEach(async ({ task }) => {
+  if (task.result?.state === 'fail') console.error(await swarm.describe());
+});
 afterAll(() => swarm?.close());
 
 /** A stack file that docs/guides/swarm.md shows. */
@@ -33,8 +36,9 @@ async function answerByHttps({
   httpsPort: port,
 }: SwarmHost): Promise<{ status: number | undefined; serial: string }> {
   const options = { port, servername: LOCAL_HOST, headers: { host: LOCAL_HOST }, rejectUnauthorized: false };
+  const signal = AbortSignal.timeout(60_000);
   return await new Promise((resolve, reject) => {
-    const request = get({ host: '127.0.0.1', agent: false, ...options }, (answer) => {
+    const request = get({ host: '127.0.0.1', agent: false, signal, ...options }, (answer) => {
       const { serialNumber: serial } = (answer.socket as TLSSocket).getPeerCertificate();
       answer.resume();
       resolve({ status: answer.statusCode, serial });
@@ -59,7 +63,7 @@ test(
   'each host of a stack serves from the web nodes of all hosts',
   async () => {
     for (const name of ['gossip-key', 'https-secret'])
-      await swarm.manager.run(['sh', '-c', `echo ${key} | docker secret create rollcall-${name} -`]);
+      await swarm.manager.engine.run('sh', '-c', `echo ${key} | docker secret create rollcall-${name} -`);
     await swarm.deploy(await shownFile('key.yaml'), await shownFile('https.yaml'));
     await swarm.serving(2);
     const running = ['--filter', 'desired-state=running', '--format', '{{.Node}}', 'rollcall_webapp'];
@@ -102,7 +106,9 @@ test(
     const harmed = await harmedBy([swarm.manager.url], async () => {
       await swarm.manager.docker('node', 'update', '--availability', 'drain', 'worker');
       await swarm.serving(2, { hosts });
-      await until('the host to be empty', async () => (await swarm.worker.docker('ps', '--quiet')) === '');
+      await until('the host to be empty', () => swarm.worker.engine.client.listContainers(), {
+        accept: ({ length }) => length === 0,
+      });
       await swarm.worker.docker('swarm', 'leave');
       await swarm.manager.docker('node', 'rm', '--force', 'worker');
       await swarm.serving(2, { hosts });

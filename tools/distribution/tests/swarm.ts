@@ -1,18 +1,23 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
 import { request, Stage, until } from '@rollcall/testkit';
+import { hostImage } from './nested-engine.ts';
 import { workspace } from './packed.ts';
-import { hostImage, SwarmHost } from './swarm-host.ts';
+import { SwarmHost } from './swarm-host.ts';
 
 /** No registry listens there, so the hosts use their local images. */
 const REGISTRY = '127.0.0.1:1';
 const IMAGES = ['rollcall/haproxy', 'rollcall/webapp'];
 
-/** For a busy machine: enough time to drain, and to be healthy again. Swarm waits for the first check of each node. */
+/**
+ * For a busy machine: enough time to drain, and no replacement of a slow node, which would start from scratch. Health
+ * checks take CPU time from the nodes of their host, but Swarm waits for the first one.
+ */
 const PATIENT = {
   stop_grace_period: '120s',
   environment: { ROLLCALL_DRAIN_SECONDS: '60' },
-  healthcheck: { interval: '1s', retries: 120 },
+  healthcheck: { interval: '3s', timeout: '60s', retries: 1000 },
 };
 /** A host that needs no authority. */
 export const LOCAL_HOST = 'shop.localhost';
@@ -21,6 +26,10 @@ const WEBAPP = {
   environment: { ...PATIENT.environment, ROLLCALL_ROUTE: `/,${LOCAL_HOST}` },
 };
 const OVERRIDES = { version: '3.9', services: { haproxy: PATIENT, webapp: WEBAPP } };
+
+interface Task {
+  readonly Status: { readonly State: string; readonly ContainerStatus?: { readonly ContainerID: string } };
+}
 
 /** A Swarm of two hosts that have Rollcall's images. */
 export class Swarm {
@@ -32,13 +41,15 @@ export class Swarm {
     const stage = await Stage.open(name);
     try {
       const [image, network] = [await hostImage(stage), await stage.network()];
-      const start = async (host: string) => {
-        const started = await SwarmHost.start(stage, image, network, host);
-        await started.load(IMAGES);
-        for (const each of IMAGES) await started.docker('tag', each, `${REGISTRY}/${each}`);
-        return started;
-      };
+      const start = (host: string) => SwarmHost.start(stage, image, network, host);
       const [manager, worker] = await Promise.all([start('manager'), start('worker')]);
+      const archive = await stage.docker.getImages({ names: IMAGES });
+      await Promise.all(
+        [manager, worker].map(async ({ engine }) => {
+          await engine.load(archive.pipe(new PassThrough()));
+          for (const each of IMAGES) await engine.client.getImage(each).tag({ repo: `${REGISTRY}/${each}` });
+        }),
+      );
       // A host counts as down after three missed heartbeats, which a busy machine delays.
       await manager.docker('swarm', 'init', '--dispatcher-heartbeat', '30s');
       const token = await manager.docker('swarm', 'join-token', '--quiet', 'worker');
@@ -68,12 +79,21 @@ export class Swarm {
       ...Object.fromEntries(more.map((text, index) => [`/more-${index}.yaml`, text])),
       '/overrides.yaml': JSON.stringify(OVERRIDES),
     };
-    await this.manager.writeFiles(texts);
+    await this.manager.engine.container.writeFiles(texts);
     const files = Object.keys(texts).flatMap((path) => ['--compose-file', path]);
     const images = ['HAPROXY', 'WEBAPP'].map(
       (name) => `${name}_IMAGE=${REGISTRY}/rollcall/${name.toLowerCase()}`,
     );
-    await this.manager.run(['env', ...images, 'docker', 'stack', 'deploy', '--detach', ...files, 'rollcall']);
+    await this.manager.engine.run(
+      'env',
+      ...images,
+      'docker',
+      'stack',
+      'deploy',
+      '--detach',
+      ...files,
+      'rollcall',
+    );
   }
 
   /**
@@ -85,26 +105,29 @@ export class Swarm {
     count: number,
     { hosts = [this.manager, this.worker], before = [] as readonly string[] } = {},
   ): Promise<string[]> {
+    const isExpected = (names: string[]) =>
+      names.length === count && !names.some((name) => before.includes(name));
     const { running } = await until(
-      `${count} web nodes to answer`,
+      `${count} web nodes to respond`,
       async () => {
-        const [running, ...answering] = await Promise.all([
-          this.#running(),
-          ...hosts.map(({ url }) => answeringAt(url, count * 3)),
-        ]);
-        return { running, answering };
+        const running = await this.#running();
+        const ask = ({ url }: SwarmHost) => respondingAt(url, count * 3).catch((error) => [String(error)]);
+        return { running, responding: isExpected(running) ? await Promise.all(hosts.map(ask)) : [] };
       },
       {
         // Swarm replaces the nodes one by one, and waits until each is healthy.
         limitMs: 400_000,
         everyMs: 500,
-        accept: ({ running, answering }) =>
-          running.length === count &&
-          !running.some((name) => before.includes(name)) &&
-          answering.every((names) => names.join() === running.join()),
+        accept: ({ running, responding }) =>
+          isExpected(running) && responding.every((names) => names.join() === running.join()),
       },
     );
     return running;
+  }
+
+  /** The state and the logs of both hosts. */
+  async describe(): Promise<string> {
+    return (await Promise.all([this.manager.describe(), this.worker.describe()])).join('\n');
   }
 
   /** Runs a command in a container of a service on the manager. @returns its output */
@@ -118,26 +141,19 @@ export class Swarm {
     await this.#stage.close();
   }
 
-  /** The node names of the web nodes that Swarm runs or starts. */
+  /** The names of the web nodes that Swarm should run; for one that does not run yet, the state of its task. */
   async #running(): Promise<string[]> {
-    const tasks = await this.manager.docker(
-      'service',
-      'ps',
-      '--quiet',
-      '--filter',
-      'desired-state=running',
-      'rollcall_webapp',
-    );
-    const format = '{{.Status.ContainerStatus.ContainerID}}';
-    const ids = await this.manager.docker('inspect', '--format', format, ...tasks.split('\n'));
-    return ids
-      .split('\n')
-      .map((id) => id.slice(0, 12))
+    const filters = { service: ['rollcall_webapp'], 'desired-state': ['running'] };
+    const tasks: Task[] = await this.manager.engine.client.listTasks({ filters });
+    return tasks
+      .map(({ Status: { State, ContainerStatus } }) =>
+        State === 'running' && ContainerStatus ? ContainerStatus.ContainerID.slice(0, 12) : State,
+      )
       .sort();
   }
 }
 
-async function answeringAt(url: string, requests: number): Promise<string[]> {
+async function respondingAt(url: string, requests: number): Promise<string[]> {
   const hosts = new Set<string>();
   for (let sent = 0; sent < requests; sent += 1) {
     const answer = await request(url);
