@@ -108,6 +108,16 @@ describe('a drain', () => {
     expect(warnings).toEqual([]);
   });
 
+  it('keeps the timeout for a balancer that rejects the query', async () => {
+    const timeouts: number[] = [];
+    const ask: AskBalancers = async (_question, _nodes, { timeoutMs, onAnswer, onRefusal }) => {
+      if (timeouts.push(timeoutMs) === 1) onRefusal('ha', 'not now');
+      else onAnswer('ha', { applied: true, inFlight: 0, idle: true });
+    };
+    await drainOf(['ha'], ask).drain.run(budget());
+    expect(timeouts).toEqual([1_000, 1_000]);
+  });
+
   it('waits until the balancers are known', async () => {
     const { ask, questions } = balancers(() => 'yes');
     const { drain, warnings } = drainOf(undefined, ask);

@@ -162,8 +162,10 @@ export class Drain {
           unanswered.delete(node);
           this.#handleAnswer(node, answer);
         },
-        onRefusal: (balancer, reason) =>
-          this.#parts.log.warn({ balancer, question, reason }, 'a balancer could not respond; retrying'),
+        onRefusal: (balancer, reason) => {
+          unanswered.delete(balancer);
+          this.#parts.log.warn({ balancer, question, reason }, 'a balancer could not respond; retrying');
+        },
       });
       for (const node of unanswered) this.#misses.set(node, (this.#misses.get(node) ?? 0) + 1);
     } catch (error) {
