@@ -33,3 +33,10 @@ it('asks no more often than the image wants', async () => {
   const probe = probeOf([true], { intervalMs: 60_000 });
   expect([await probe(signal), await probe(signal)]).toEqual([passed, passed]);
 });
+
+it('does not apply an earlier pass to an app that has restarted', async () => {
+  const probe = probeOf([true, false], { intervalMs: 60_000 });
+  expect(await probe(signal, { isReady: false })).toEqual(passed);
+  expect(await probe(signal, { isReady: true })).toEqual(passed);
+  expect(await probe(signal, { isReady: false })).toMatchObject({ passed: false });
+});

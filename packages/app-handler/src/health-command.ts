@@ -38,7 +38,9 @@ export function healthProbe(
   let last: CheckResult | undefined;
   let failures = 0;
   let nextAt = 0;
-  return async (signal) => {
+  return async (signal, app) => {
+    // That pass was for a process that has since stopped serving.
+    if (last?.passed && app?.isReady === false) last = undefined;
     if (last && performance.now() < nextAt) return last;
     const result = await run(command, { timeout: timeoutMs, signal }).then(
       (): CheckResult => ({ passed: true }),

@@ -84,7 +84,7 @@ export class Backend implements RunningRole {
       check: async ({ ready: isReady }, signal) => {
         const result =
           this.#crashes.failure(Date.now()) ?? (await checkNode({ check, port, address, isReady }, signal));
-        return result.passed && probe ? await probe(signal) : result;
+        return result.passed && probe ? await probe(signal, { isReady }) : result;
       },
       onCheck: (readiness, before) => this.#appChecked(readiness, before),
     });

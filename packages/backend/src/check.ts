@@ -15,8 +15,12 @@ export interface FailedCheck {
   readonly refused: boolean;
 }
 
-/** A check of another kind than those that balancers make, too. Never rejects. */
-export type Probe = (signal: AbortSignal) => Promise<CheckResult>;
+/**
+ * An additional check that only the node makes. Never rejects.
+ *
+ * @param app `isReady` is false while the app starts or restarts, when earlier results no longer apply
+ */
+export type Probe = (signal: AbortSignal, app?: { readonly isReady: boolean }) => Promise<CheckResult>;
 
 const LOCALHOST = '127.0.0.1';
 const USUAL_STATUS: StatusRange = { least: 200, most: 399 };

@@ -101,7 +101,7 @@ export class Worker implements RunningRole {
     const isKnown = isReady && !this.#hasChanged;
     this.#hasChanged = false;
     const result = isKnown ? PASSED : await staysUp(this.#context.services, this.#services, signal);
-    return result.passed && this.#probe ? await this.#probe(signal) : result;
+    return result.passed && this.#probe ? await this.#probe(signal, { isReady }) : result;
   }
 
   #checked(readiness: Readiness, before: Readiness): void {
