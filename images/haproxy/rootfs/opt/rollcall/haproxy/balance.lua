@@ -1,43 +1,81 @@
 -- Picks servers where HAProxy's round robin does not apply.
+local server_list = require('server-lists')
+
 local balance = {}
+
+-- Clients and paths are hashed into this many buckets, and each bucket's server is computed once.
+local BUCKETS = 16384
+-- least-connections compares this many servers per request, in rotation.
+local SAMPLE_SIZE = 16
 
 function balance.is_up(server) return server:get_stats().status:match('^UP') ~= nil end
 
--- Returns the name of the server for a service with the `balance` setting.
-function balance.choose_server(txn)
-  local method = txn:get_var('txn.balance')
-  local proxy = core.backends[txn:get_var('txn.backend')]
-  local key = method == 'client' and txn.sf:src() or method == 'path' and txn.sf:path()
-  local servers, converters = proxy and proxy.servers or {}, txn.c
-  -- Reading a server's state costs far more than ranking it, so only the winner's is read.
+-- Returns the server, or nil if it is down or has been deleted since it was listed.
+local function if_up(servers, name)
+  local server = name and servers[name]
+  return server and balance.is_up(server) and server or nil
+end
+
+-- Returns the name with the highest rank. Reading a server's state costs far more than ranking it, so only the winner's
+-- is read.
+local function best_up(servers, names, rank_of)
   local down = {}
   while true do
-    local best_name, best_server, best_rank
-    for name, server in pairs(servers) do
-      if not down[name] then
-        -- Rendezvous hashing moves few keys when a server comes or goes.
-        local rank = key and converters:crc32(key .. ' ' .. name, 1) or -(server:get_cur_sess() + server:get_pend_conn())
-        if not best_name or rank > best_rank or rank == best_rank and name < best_name then
-          best_name, best_server, best_rank = name, server, rank
-        end
-      end
+    local best_name, best_rank
+    for _, name in ipairs(names) do
+      local rank = not down[name] and rank_of(name)
+      if rank and (not best_name or rank > best_rank) then best_name, best_rank = name, rank end
     end
-    if not best_name or balance.is_up(best_server) then return best_name or '' end
+    if not best_name or if_up(servers, best_name) then return best_name, next(down) == nil end
     down[best_name] = true
   end
 end
 
-local turns = {}
+-- Rendezvous hashing moves few buckets when a server comes or goes.
+local function by_key(txn, servers, list, key)
+  local bucket = txn.c:crc32(key, 1) % BUCKETS
+  list.by_bucket = list.by_bucket or {}
+  if if_up(servers, list.by_bucket[bucket]) then return list.by_bucket[bucket] end
+  local name, is_first_choice = best_up(servers, list.names, function(each) return txn.c:crc32(bucket .. ' ' .. each, 1) end)
+  -- A substitute is not kept, so that the bucket returns with its server.
+  if is_first_choice then list.by_bucket[bucket] = name end
+  return name
+end
+
+local function next_name(list)
+  list.turn = (list.turn or 0) % #list.names + 1
+  return list.names[list.turn]
+end
+
+local function least_busy(servers, list)
+  local function idleness(name)
+    local server = servers[name]
+    return server and -(server:get_cur_sess() + server:get_pend_conn())
+  end
+  local sample = {}
+  for index = 1, #list.names > SAMPLE_SIZE and SAMPLE_SIZE or 0 do sample[index] = next_name(list) end
+  return best_up(servers, sample, idleness) or best_up(servers, list.names, idleness)
+end
+
+-- Returns the name of the server for a service with the `balance` setting.
+function balance.choose_server(txn)
+  local method, backend = txn:get_var('txn.balance'), txn:get_var('txn.backend')
+  local proxy = core.backends[backend]
+  if not proxy then return '' end
+  local list = server_list(txn, backend)
+  local key = method == 'client' and txn.sf:src() or method == 'path' and txn.sf:path()
+  if key then return by_key(txn, proxy.servers, list, key) or '' end
+  return least_busy(proxy.servers, list) or ''
+end
 
 -- Returns the address of the backend's next server that is up, in rotation, or nil if there is none.
-function balance.next_address(backend)
+function balance.next_address(txn, backend)
   local proxy = core.backends[backend]
-  local servers = {}
-  for _, server in pairs(proxy and proxy.servers or {}) do table.insert(servers, server) end
-  for _ = 1, #servers do
-    turns[backend] = (turns[backend] or 0) % #servers + 1
-    local server = servers[turns[backend]]
-    if balance.is_up(server) then return server:get_addr() end
+  if not proxy then return nil end
+  local list = server_list(txn, backend)
+  for _ = 1, #list.names do
+    local server = if_up(proxy.servers, next_name(list))
+    if server then return server:get_addr() end
   end
   return nil
 end

@@ -60,10 +60,10 @@ end
 local function ask(txn, service, target, list)
   local sends, deadline = 0, core.now().sec + CONNECT_RETRY_SECONDS
   repeat
-    local address = balance.next_address(service)
+    local address = balance.next_address(txn, service)
     if not address then
       waiting.for_server(txn, service)
-      address = balance.next_address(service)
+      address = balance.next_address(txn, service)
       if not address then return nil end
     end
     local response, was_sent = get(address, target, list)
