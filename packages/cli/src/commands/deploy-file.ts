@@ -34,7 +34,7 @@ export async function deployFile(
   // The lock is taken after the build, so that a long one does not delay someone else's rollback.
   const sources = app.services.map(({ source }) => source);
   const images = await prepareImages(sources, { name: app.name, compose: project.compose, engine }, host);
-  if (!options['dry-run']) await host.lock(engine, app.name);
+  await host.lock(engine, app.name);
 
   const orchestrator = new SingleHostOrchestrator(engine, app.name, host);
   const found = await orchestrator.read();

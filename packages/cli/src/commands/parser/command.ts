@@ -6,7 +6,7 @@ import type { Options, ValuesOf } from '../options/options.ts';
 /** The host, and the progress display that all layers share during one command. */
 export interface CommandHost extends Host {
   readonly progress: Progress;
-  /** Holds a cluster's lock until the command finishes. It does nothing for a command that changes no cluster. */
+  /** Holds a cluster's lock until the command finishes. It does nothing for a dry run or a read-only command. */
   lock(engine: Engine, cluster: string): Promise<void>;
 }
 
