@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 /**
  * Fails to load while /tmp/broken exists. With /tmp/slow it loads only when /tmp/go exists. Logs its drain, and with
- * /tmp/slow-end it ends only when /tmp/end exists.
+ * /tmp/slow-end it exits only when /tmp/end exists.
  */
 const ROLE = `
 import { existsSync, writeFileSync } from 'node:fs';

@@ -56,6 +56,9 @@ it('requests wait while the only node of a service is replaced', async () => {
 });
 
 it('a request waits if the only node leaves between its two hops', async () => {
+  await until('compression', () => balancerStatus(ha), {
+    accept: ({ services }) => services.some(({ settings }) => settings?.includes('compression=on')),
+  });
   const client = await KeptConnection.open(ha.url);
   client.write('POST /echo HTTP/1.1\r\nHost: ha\r\nContent-Length: 2\r\n\r\n1');
   await until('the request at the second hop', async () =>

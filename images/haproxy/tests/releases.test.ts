@@ -146,6 +146,7 @@ describe('once the old node is drained', () => {
   });
 
   it('nothing is retried after it has stopped', async () => {
+    const stoppedAt = new Date().toISOString();
     await old.container.stop();
     web = web.filter((node) => node !== old);
     await until('the end of the deploy', async () => !(await routeMap()).includes('web=SET'));
@@ -154,10 +155,7 @@ describe('once the old node is drained', () => {
     const { stories } = await until('the node to be gone', () => balancerStatus(ha), {
       accept: ({ servers }) => servers.every(({ node }) => node !== old.name),
     });
-    // Any node may have stalled on a busy machine.
-    const events = Object.values(stories)
-      .flat()
-      .filter(({ cause }) => !cause.includes('heartbeats'));
+    const events = (stories[old.name] ?? []).filter(({ at }) => at >= stoppedAt);
     expect(events.map(({ what }) => what)).not.toContain('unreachable');
   });
 });

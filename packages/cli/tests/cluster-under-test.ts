@@ -2,7 +2,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { buildImage, connectEngine } from '@rollcall/engine';
-import { AMPLE_TIME, request, type Stage, threeFreePorts } from '@rollcall/testkit';
+import { AMPLE_TIME, request, type Stage, threeFreePorts, until } from '@rollcall/testkit';
 import { expect, onTestFinished } from 'vitest';
 import { readCluster } from '../src/cluster/cluster.ts';
 import type { Overview } from '../src/cluster/overview/overview.ts';
@@ -106,18 +106,22 @@ export class ClusterUnderTest {
 
   /**
    * Expects responses from all of these nodes, and no other outcome. A node that stalls leaves the rotation for a
-   * moment, so this waits for a missing node, but fails at the first unexpected response.
+   * moment, so this waits for a missing node, but only if a balancer has recorded such a stall.
    */
   async expectServedBy(nodes: readonly string[], port?: string, host?: string): Promise<void> {
-    const deadline = performance.now() + 60_000;
-    const seen = new Set<string>();
-    for (;;) {
-      for (const node of await this.answering(port, host)) seen.add(node);
-      expect(nodes).toEqual(expect.arrayContaining([...seen]));
-      if (seen.size === nodes.length || performance.now() > deadline) break;
-      await sleep(500);
+    const seen = await this.answering(port, host);
+    expect(nodes).toEqual(expect.arrayContaining(seen));
+    for (const node of nodes.filter((each) => !seen.includes(each))) {
+      await until(
+        `a stall that explains why ${node} is missing from ${seen}`,
+        () => this.succeed('why', node),
+        {
+          accept: (history) => history.includes('has stopped sending heartbeats'),
+          limitMs: 60_000,
+        },
+      );
+      await until(`${node} to return`, async () => (await this.answering(port, host)).includes(node));
     }
-    expect([...seen].sort()).toEqual(nodes);
   }
 
   /** All objects of the cluster on the engine. */

@@ -43,7 +43,7 @@ function recordNodes(ha: Balancer, hosts: readonly string[]) {
   };
   onTestFinished(async () => void (await end()));
   const untilAnswered = (host: string, node: string) =>
-    until(`${node} to answer for ${host}`, () => ask(host), { accept: (found) => found === node });
+    until(`${node} to respond for ${host}`, () => ask(host), { accept: (found) => found === node });
   return { untilAnswered, end };
 }
 

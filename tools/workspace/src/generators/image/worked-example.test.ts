@@ -46,10 +46,12 @@ async function written(): Promise<Record<string, string[]>> {
 }
 
 function filesBelow(folder: string): string[] {
-  return readdirSync(join(workspace, folder), { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile())
-    .map((entry) => join(entry.parentPath, entry.name).slice(workspace.length))
-    .filter((file) => !EXCLUDED.test(file));
+  // Excluded directories are not entered, because a build may be replacing them.
+  return readdirSync(join(workspace, folder), { withFileTypes: true }).flatMap((entry) => {
+    const path = `${folder}/${entry.name}`;
+    if (entry.isDirectory()) return EXCLUDED.test(`${path}/`) ? [] : filesBelow(path);
+    return entry.isFile() && !EXCLUDED.test(path) ? [path] : [];
+  });
 }
 
 test('the worked example has exactly the lines of the static image that are not generated', async () => {
