@@ -215,3 +215,10 @@ describe('where no engine is named', () => {
     },
   );
 });
+
+it('waits for a busy engine, instead of trying the next one', async () => {
+  const socket = join(folder, 'busy.sock');
+  const slowly: RequestListener = (request, response) => void setTimeout(answer, 11_000, request, response);
+  await listen(createServer(slowly), socket);
+  expect(await findEngine(`unix://${socket}`)).toMatchObject({ host: `unix://${socket}` });
+});

@@ -16,8 +16,11 @@ export interface FoundEngine {
   readonly product: string;
 }
 
-/** An engine on this machine answers at once; this is for one that is busy, or behind a slow line. */
-const ANSWER_LIMIT_MS = 10_000;
+/**
+ * To report its version, Docker queries containerd and runs runc and docker-init, which can take over 10 s on a busy host.
+ * An engine that is not running fails at once.
+ */
+const VERSION_TIMEOUT_MS = 60_000;
 
 /**
  * Finds the engine that `docker` would use: the one that DOCKER_HOST, DOCKER_CONTEXT or the current context names, and
@@ -126,7 +129,7 @@ interface Problem {
 
 async function connect(variables: DockerVariables): Promise<FoundEngine | Problem> {
   const host = spelledOut(variables.DOCKER_HOST);
-  const timeoutMs = ANSWER_LIMIT_MS + (host.startsWith('ssh:') ? LOGIN_TIMEOUT_MS : 0);
+  const timeoutMs = VERSION_TIMEOUT_MS + (host.startsWith('ssh:') ? LOGIN_TIMEOUT_MS : 0);
   const abortSignal = AbortSignal.timeout(timeoutMs);
   try {
     const docker = dockerAt(variables);
