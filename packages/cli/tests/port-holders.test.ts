@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
-import { execIn } from '@rollcall/docker';
+import { archiveOf, execIn } from '@rollcall/docker';
 import { AMPLE_TIME, request, Stage, threeFreePorts, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { ClusterUnderTest } from './cluster-under-test.ts';
@@ -11,6 +11,7 @@ let stage: Stage;
 let cluster: ClusterUnderTest;
 let plain: Sender;
 let secure: Sender;
+let brokenStandIn: Awaited<ReturnType<ReturnType<typeof container>['inspect']>>;
 
 const HOST = 'shop.localhost';
 const ample = Object.entries(AMPLE_TIME).flatMap((entry) => ['--balancer-env', entry.join('=')]);
@@ -91,7 +92,9 @@ it('the balancer sees the address of a client', async () => {
   const script = `require('node:http').get('${url}', { agent: false }, (response) => response.resume())`;
   await execIn(container('s1'), ['node', '-e', script]);
   const line = await until('the log line', async () =>
-    (await cluster.succeed('logs', 'ha')).split('\n').find((each) => each.includes('/health')),
+    (await cluster.succeed('logs', 'ha', '--tail', 'all'))
+      .split('\n')
+      .find((each) => each.includes('/health')),
   );
   expect(line).toContain(`"${await address(container('s1'))}"`);
 });
@@ -117,15 +120,29 @@ it('a balancer that cannot join the cluster accepts no client, and Ctrl-C remove
   const outcomes = await postsDuring([plain], async () => {
     const command = cluster.start('up', '--balancer-image', stranger);
     await until('the stand-in to run HAProxy', async () =>
-      (await cluster.run('logs', 'ha-next')).stdout.includes('Loading success'),
+      (await cluster.run('logs', 'ha-next', '--tail', 'all')).stdout.includes('Loading success'),
     );
-    const status = await execIn(container('ha-next'), ['cat', '/run/rollcall/status.json']);
-    expect(status.stdout).not.toMatch(/"acceptsHeldPorts": ?true/);
+    const readStatus = async () =>
+      (await execIn(container('ha-next'), ['cat', '/run/rollcall/status.json'])).stdout;
+    await until('its status', readStatus, { accept: (text) => text.includes('acceptsHeldPorts') });
+    // It opens the ports within a few passes if it does not wait for the cluster.
+    for (let sent = 0; sent < 500; sent++) expect(await status('127.0.0.1')).toBe(200);
+    expect(await readStatus()).toMatch(/"acceptsHeldPorts": ?false/);
+    brokenStandIn = await container('ha-next').inspect();
     command.interrupt();
     await command.outcome;
   });
   expect(outcomes).toEqual([['200']]);
   expect(await cluster.containers()).toEqual(before);
+});
+
+it('a broken stand-in that a killed command left does not block the next deploy', async () => {
+  const { Name: name, Config, HostConfig } = brokenStandIn;
+  const leftover = await stage.docker.createContainer({ ...Config, HostConfig, name });
+  await leftover.putArchive(archiveOf({ 'nodes/.others-serve': { content: '' } }), { path: '/' });
+  await leftover.start();
+  const resume = () => cluster.up('--nodes', '2', '--balancer-env', 'ROLLCALL_WAIT_SECONDS=9');
+  expect(await postsDuring([plain], resume)).toEqual([['200']]);
 });
 
 it('clients wait while the balancer restarts', async () => {
@@ -184,7 +201,7 @@ backend web
 
   await useTemplate('bind 192.0.2.1:81', 'second');
   await until('the failed reload', async () =>
-    (await cluster.succeed('logs', 'ha')).includes('failed to reload'),
+    (await cluster.succeed('logs', 'ha', '--tail', 'all')).includes('failed to reload'),
   );
   await useTemplate('', 'third');
   await untilBody('third 80 public');

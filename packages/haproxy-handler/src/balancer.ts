@@ -239,7 +239,7 @@ export class Balancer implements RunningRole {
   }
 
   async #openWhenPrepared(gate: Gate, state: BalancerState, knowsMembers: boolean): Promise<void> {
-    const { configuration, context, https } = this.#options;
+    const { configuration, https } = this.#options;
     await gate.openUnless(
       missingToServe({
         knowsMembers,
@@ -249,7 +249,7 @@ export class Balancer implements RunningRole {
         nodes: this.#connections,
         servesCertificates: https?.serveNow() ?? true,
       }),
-      (context.view()?.members ?? []).every(({ name }) => name === context.node.name),
+      state.registered.length === 0,
     );
     if (gate.isOpen) void this.#write();
   }

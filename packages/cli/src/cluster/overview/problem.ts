@@ -23,9 +23,10 @@ export async function describeProblem(
   const { id, name, state, closedPorts } = container;
   if (isPlaceholder(container)) return undefined;
   if (state === 'paused') return `it is paused; resume it with \`docker unpause ${name}\``;
-  if (status && closedPorts && status.problem === undefined) {
+  if (status && closedPorts) {
     const ports = closedPorts.map(({ port }) => port).join(', ');
-    return `the holder of port ${ports} is not running; start it with \`${startCommand(container)}\``;
+    const closed = `the holder of port ${ports} is not running; start it with \`${startCommand(container)}\``;
+    return status.problem === undefined ? closed : `${status.problem}; ${closed}`;
   }
   if (status) {
     const kills = outOfMemoryNotes(status, Date.now() - OUT_OF_MEMORY_SHOWN_MS);

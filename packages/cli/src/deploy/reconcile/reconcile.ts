@@ -1,7 +1,7 @@
 import { collectSecrets } from '../../cluster/secrets.ts';
 import type { EngineNetwork } from '../../engine/engine.ts';
 import { withEqualImages } from '../../images/retention/equal-images.ts';
-import { containerName, type DesiredContainer, type FoundContainer, isLive } from '../../model/container.ts';
+import { containerName, type DesiredContainer } from '../../model/container.ts';
 import { CliError, type CliErrorCode } from '../../model/errors.ts';
 import { CLUSTER_LABEL } from '../../model/labels.ts';
 import { distinctVolumes } from '../../model/mounts.ts';
@@ -20,6 +20,7 @@ import { type DesiredCluster, plan } from './plan.ts';
 import { replace } from './replace.ts';
 import { replaceInPlace } from './replace-in-place.ts';
 import { requireRunnable } from './require-runnable.ts';
+import { isStoodIn, removeLeftoverStandIn } from './stand-in.ts';
 import { createdBy, type Step, stepSpecs } from './steps.ts';
 
 /**
@@ -94,6 +95,8 @@ export function requireFreeNames(
  *   then rolled back
  */
 export async function apply(steps: readonly Step[], context: DeployContext): Promise<void> {
+  // Nodes are ready only when every balancer serves them, which a broken stand-in would never do.
+  if (steps.some(replacesFirstBalancer)) await removeLeftoverStandIn(context);
   for (const step of steps) {
     context.signal.throwIfAborted();
     try {
@@ -116,10 +119,13 @@ async function applyRemove(
   { containers, why }: Extract<Step, { do: 'remove' }>,
   context: DeployContext,
 ): Promise<void> {
-  const isServing = (each: FoundContainer) =>
-    each.role === 'balancer' && each.node === STAND_IN && isLive(each);
-  if (containers.some(isServing)) await untilReady([balancerName(0)], context);
+  const removesStandIn = containers.some(({ role, node }) => role === 'balancer' && node === STAND_IN);
+  if (removesStandIn && (await isStoodIn(context))) await untilReady([balancerName(0)], context);
   await all(containers, (each) => remove(each, why, context));
+}
+
+function replacesFirstBalancer(step: Step): boolean {
+  return step.do === 'replace in place' && step.replacements.some(({ by }) => by.node === balancerName(0));
 }
 
 function changesBalancers(step: Step): boolean {

@@ -27,19 +27,29 @@ export async function withStandIn(
   const { by } = first;
   const usesHolders = await canUseHolders(by, old, context);
   warnOfDowntime(old, by, usesHolders, context);
-  // After an interruption or a failed rollback, a stand-in may be the only balancer that serves.
-  const isStoodIn = (await isReady(STAND_IN, context)) && !(await isReady(by.node, context));
-  if (!isStoodIn) await removeStandIn('left by an interrupted command', context);
+  const hasStandIn = await removeLeftoverStandIn(context);
   try {
-    if (usesHolders && !isStoodIn)
+    if (usesHolders && !hasStandIn)
       await startStandIn({ ...by, node: STAND_IN, slot: old.slot }, serving, context);
     await replace();
   } catch (error) {
     const hasEngine = !(error instanceof CliError && error.code === 'ENGINE_ABSENT');
-    if (hasEngine && (await isReady(by.node, context))) await removeStandIn('rollback', context);
+    if (hasEngine && !(await isStoodIn(context))) await removeStandIn('rollback', context);
     throw error;
   }
   await removeStandIn(`${by.node} has taken over`, context);
+}
+
+/** Removes a stand-in that an interrupted command left, unless clients depend on it. Returns whether it remains. */
+export async function removeLeftoverStandIn(context: DeployContext): Promise<boolean> {
+  if (await isStoodIn(context)) return true;
+  await removeStandIn('left by an interrupted command', context);
+  return false;
+}
+
+/** After an interruption or a failed rollback, a stand-in may be the only balancer that serves. */
+export async function isStoodIn(context: DeployContext): Promise<boolean> {
+  return (await isReady(STAND_IN, context)) && !(await isReady(balancerName(0), context));
 }
 
 async function canUseHolders(
