@@ -46,4 +46,6 @@ STOPSIGNAL SIGTERM
 # 100 ms of CPU, so a 10 s interval would cost every idle node 1 % of a core. If you wait for a healthy container,
 # shorten the interval: `docker run --health-interval 2s`.
 HEALTHCHECK --interval=30s --timeout=4s --retries=2 CMD ["/opt/rollcall/healthcheck"]
+# The CLI checks this before it runs the image on a Swarm.
+LABEL rollcall.control=supported
 ENTRYPOINT ["/init"]

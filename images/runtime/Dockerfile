@@ -22,4 +22,5 @@ COPY --from=compiled /opt/rollcall/scandir/ /opt/rollcall/scandir/
 COPY --from=compiled /opt/rollcall/plain /opt/rollcall/plain
 COPY rootfs/ /
 HEALTHCHECK --interval=30s --timeout=4s --retries=2 CMD ["/opt/rollcall/healthcheck"]
+LABEL rollcall.control=supported
 ENTRYPOINT ["/init"]

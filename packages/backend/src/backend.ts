@@ -10,7 +10,7 @@ import { appCheck, checkNode, type Probe } from './check.ts';
 import { CrashLoopDetector } from './crash-loop.ts';
 import { Drain } from './drain.ts';
 import { logCheck } from './log-check.ts';
-import { notReadyYet, type Readiness } from './readiness.ts';
+import { NOT_CHECKED, notReadyYet, type Readiness } from './readiness.ts';
 import { initialRoutes, renewedRoutes, withEarliestTimes } from './service-routes.ts';
 import { type BackendStatus, backendStatus, type StateBefore } from './status.ts';
 import type { BackendConfig } from './variables.ts';
@@ -79,6 +79,7 @@ export class Backend implements RunningRole {
     const { address } = context.node;
     this.#routes = initialRoutes(routes, before?.routes);
     this.#crashes = new CrashLoopDetector(services);
+    if (!before) context.healthy(NOT_CHECKED);
     this.#app = new AppWatch({
       before: before?.readiness ?? notReadyYet(Date.now()),
       check: async ({ ready: isReady }, signal) => {

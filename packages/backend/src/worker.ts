@@ -5,7 +5,7 @@ import { AppWatch } from './app-watch.ts';
 import { type CheckResult, PASSED, type Probe } from './check.ts';
 import { CrashLoopDetector } from './crash-loop.ts';
 import { logCheck } from './log-check.ts';
-import { notReadyYet, type Readiness } from './readiness.ts';
+import { NOT_CHECKED, notReadyYet, type Readiness } from './readiness.ts';
 import { type BackendStatus, backendStatus, type StateBefore } from './status.ts';
 import { staysUp } from './stays-up.ts';
 import type { BackendConfig } from './variables.ts';
@@ -47,6 +47,7 @@ export class Worker implements RunningRole {
     this.#probe = probe;
     this.#isDraining = before?.state === 'draining';
     this.#crashes = new CrashLoopDetector(services);
+    if (!before) context.healthy(NOT_CHECKED);
     this.#app = new AppWatch({
       before: before?.readiness ?? notReadyYet(Date.now()),
       check: (readiness, signal) => this.#check(readiness, signal),

@@ -15,6 +15,7 @@ export {
   type Network,
   type ProgressEvent,
 } from './client.ts';
+export { findCredentials } from './credentials.ts';
 export { type NoEngineCode, NoEngineError, SshError, statusOf } from './errors.ts';
 export { engineAt, type FoundEngine, findEngine, usualHosts } from './find-engine.ts';
 export { hasBuildKit, progressError } from './images.ts';
@@ -26,6 +27,7 @@ export {
   execIn,
   exitCodeOf,
   type Frame,
+  frameOf,
   framesOf,
   linesOf,
   type Output,

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Container } from './client.ts';
 
 const HEADER_BYTES = 8;
+const STDOUT = 1;
 const STDERR = 2;
 /** How often a command that has ended is asked for its exit code, in ms: its output may end a moment before it. */
 const EXIT_CODE_EVERY_MS = 20;
@@ -46,6 +47,14 @@ export async function* framesOf(chunks: Chunks): AsyncGenerator<Frame> {
     rest = [bytes.subarray(at)];
     have = bytes.length - at;
   }
+}
+
+/** The inverse of `framesOf`, for one frame. */
+export function frameOf(stream: OutputStream, bytes: Buffer): Buffer {
+  const header = Buffer.alloc(HEADER_BYTES);
+  header[0] = stream === 'stderr' ? STDERR : STDOUT;
+  header.writeUInt32BE(bytes.length, 4);
+  return Buffer.concat([header, bytes]);
 }
 
 export interface OutputLine {

@@ -1,6 +1,7 @@
 import { closeSync, existsSync, writeSync } from 'node:fs';
 import { agentName, Cluster, IdentityServer, identityPortFor } from '@rollcall/membership';
 import { ServiceMonitor, type Supervisor } from '@rollcall/supervision';
+import { CONTROL_PORT, listenForControl } from './control.ts';
 import { EventLog } from './event-log.ts';
 import { Host } from './host.ts';
 import { createLog } from './log.ts';
@@ -52,7 +53,12 @@ export async function hostRole(
   const host = new Host(role, {
     identity: { name, boot, ...(address !== undefined && { address }) },
     identityServer,
-    agentPorts: [config.gossipPort, rpcPort, identityServer.port],
+    agentPorts: [
+      config.gossipPort,
+      rpcPort,
+      identityServer.port,
+      ...(config.controlKey ? [CONTROL_PORT] : []),
+    ],
     log,
     cluster,
     services,
@@ -75,6 +81,11 @@ export async function hostRole(
     SIGUSR2: () => void host.undrain(),
     SIGHUP: () => host.refresh(),
   });
+  if (config.controlKey) {
+    await listenForControl(name, config.controlKey).catch((err) =>
+      log.error({ err }, `cannot open the control port ${CONTROL_PORT}`),
+    );
+  }
   log.info({ role: role.name, boot }, 'started');
   writeSync(S6_READINESS_FD, '\n');
   closeSync(S6_READINESS_FD);

@@ -1,4 +1,5 @@
 export { readConfig, readValue } from './config.ts';
+export { CONTROL_PORT, type ControlEvent, type ControlRequest, controlMessage } from './control.ts';
 export { EXIT_BAD_CONFIGURATION, HandlerError, type HandlerErrorCode } from './errors.ts';
 export { http } from './http.ts';
 export { isMachineBusy } from './machine.ts';

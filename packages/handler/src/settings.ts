@@ -51,6 +51,14 @@ export const settings = {
     // 32 bytes.
     plain: '[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=',
   }),
+  controlKey: parsed<string | undefined>({
+    name: 'X_ROLLCALL_CONTROL_KEY',
+    about:
+      'Public key with which the CLI runs commands in a Swarm task; the control port is closed when unset',
+    fallback: undefined,
+    allowed: 'an Ed25519 public key in base64url',
+    parse: (text) => (/^[\w-]{43}$/.test(text) ? text : undefined),
+  }),
   logLevel: oneOf({
     name: 'ROLLCALL_LOG_LEVEL',
     about: "Log level of the node's own processes; Serf logs only problems unless it is `debug`",

@@ -15,7 +15,7 @@ import { areSameForFiles, BalancerFiles } from './files.ts';
 import { IdleWatch, inFlightAt } from './haproxy/idle-watch.ts';
 import { type LoadBalancer, settingsKey } from './haproxy/state.ts';
 import { stopHaproxy } from './haproxy/stop.ts';
-import type { Gate } from './held-ports/gate.ts';
+import { type Gate, NOT_ACCEPTING } from './held-ports/gate.ts';
 import { missingToServe } from './held-ports/readiness.ts';
 import type { EventHistory } from './history/event-history.ts';
 import type { Https } from './https/https.ts';
@@ -110,6 +110,7 @@ export class Balancer implements RunningRole {
     queries.answer(idleQuery, ({ node, boot }, { signal }) =>
       this.#untilIdle(withoutInstance(node, boot), boot, signal),
     );
+    if (options.gate?.isOpen === false) options.context.healthy(NOT_ACCEPTING);
     this.#poll = setInterval(() => this.#refresh(), POLL_INTERVAL_MS);
     void this.reconcile();
   }
@@ -351,7 +352,7 @@ export class Balancer implements RunningRole {
   }
 
   #reportStatus(): void {
-    const { context, configuration, startProblem } = this.#options;
+    const { context, configuration, startProblem, gate } = this.#options;
     const { problem } = this.#reconciler.state;
     const status = JSON.stringify([this.status(), problem, this.#files.problem]);
     if (status === this.#lastStatus) return;
@@ -359,7 +360,8 @@ export class Balancer implements RunningRole {
     // A refused template is not the node's problem while the last known good one works.
     const haproxyProblem =
       problem && !this.#isStopping ? (startProblem ?? configuration.problem ?? problem) : undefined;
-    context.healthy(haproxyProblem ?? this.#files.problem);
+    const isClosed = gate && !configuration.acceptsHeldPorts && !this.#isStopping;
+    context.healthy(haproxyProblem ?? this.#files.problem ?? (isClosed ? NOT_ACCEPTING : undefined));
     context.statusChanged();
   }
 }

@@ -1,20 +1,16 @@
-import { execFile, spawn } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Docker } from '@rollcall/docker';
 import type { Stage } from '@rollcall/testkit';
-import { dockerTool, newestDockerRoot } from './docker-tool.ts';
-import { NestedEngine, requireSuccess } from './nested-engine.ts';
+import { dockerTool } from './docker-tool.ts';
+import { NestedEngine } from './nested-engine.ts';
+import { newestEngineOptions } from './newest-engine.ts';
 import { workspace } from './packed.ts';
 
 /** The default port of a balancer. */
 const WEB_PORT = 8080;
 const ROLLCALL = join(workspace, 'packages', 'cli', 'bin', 'rollcall.js');
-
-/** The links are those that the packages' installation scripts would create. */
-const PREPARE = `mkdir /links; PATH=$PATH:/links
-ln -s /usr/bin/mawk /links/awk
-for name in iptables ip6tables; do ln -s /usr/sbin/xtables-nft-multi /links/$name; done`;
 
 /**
  * Debian's newest Docker with the containerd image store, the default of new installations. It runs in a container,
@@ -28,14 +24,8 @@ export class ContainerdHost {
 
   /** @param images are copied from the tests' engine */
   static async start(stage: Stage, images: readonly string[]): Promise<ContainerdHost> {
-    const [root, compose] = await Promise.all([newestDockerRoot(), dockerTool('docker-compose')]);
-    const engine = await NestedEngine.start(stage, {
-      image: await importWithoutUsr(stage, root),
-      binds: [`${root}/usr:/usr:ro`],
-      ports: [WEB_PORT],
-      prepare: PREPARE,
-      flags: '--feature containerd-snapshotter=true',
-    });
+    const [options, compose] = await Promise.all([newestEngineOptions(stage), dockerTool('docker-compose')]);
+    const engine = await NestedEngine.start(stage, { ...options, ports: [WEB_PORT] });
     await engine.load(await stage.docker.getImages({ names: images }));
     return new ContainerdHost(engine, compose);
   }
@@ -95,15 +85,4 @@ export class ContainerdHost {
     const { stdout, stderr } = await promisify(execFile)(file, args, { env });
     return (stderr + stdout).trim();
   }
-}
-
-/** Nearly all files are in /usr, which is cheaper to mount than to import. @returns the image's name */
-async function importWithoutUsr(stage: Stage, root: string): Promise<string> {
-  const repo = `${stage.id}-containerd-host`;
-  const labels = Object.entries(stage.labels).map(([name, value]) => `${name}=${JSON.stringify(value)}`);
-  const changes = `LABEL ${labels.join(' ')}`;
-  const tar = spawn('tar', ['--create', '--directory', root, '--exclude=./usr/*', '.']);
-  stage.ownImage(repo);
-  await requireSuccess(stage.docker, await stage.docker.importImage(tar.stdout, { repo, changes }));
-  return repo;
 }

@@ -41,6 +41,8 @@ GOGC=400 exec dockerd --log-level warn --host unix:///var/run/docker.sock --host
 export interface NestedEngineOptions extends Omit<ContainerOptions, 'cmd' | 'privileged' | 'tmpfs'> {
   /** A script that runs before the engine starts. */
   readonly prepare?: string;
+  /** A directory of this machine for the engine's data, which then survives a restart of the container. */
+  readonly dataDirectory?: string;
   /** Further arguments for dockerd. */
   readonly flags?: string;
 }
@@ -59,14 +61,15 @@ export class NestedEngine {
 
   static async start(
     stage: Stage,
-    { prepare = '', flags = '', ports = [], ...options }: NestedEngineOptions,
+    { prepare = '', flags = '', ports = [], binds = [], dataDirectory, ...options }: NestedEngineOptions,
   ): Promise<NestedEngine> {
     const container = await stage.run({
       ...options,
       privileged: true,
       ports: [ENGINE_PORT, ...ports],
       // On a disk, each fsync of the engine would wait for the writes of other tests.
-      tmpfs: { '/var/lib/docker': 'exec,suid,dev' },
+      tmpfs: dataDirectory ? { '/run': 'exec' } : { '/var/lib/docker': 'exec,suid,dev' },
+      binds: dataDirectory ? [...binds, `${dataDirectory}:/var/lib/docker`] : binds,
       cmd: ['sh', '-euc', `${prepare}\n${START} ${flags}`],
     });
     await stage.docker.getContainer(container.id).update({ CpuShares: CPU_SHARES });

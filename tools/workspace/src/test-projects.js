@@ -11,7 +11,8 @@ const WORKERS = /** @type {const} */ ([2, 4]);
 
 /**
  * The projects of vitest: `unit` needs no build, `engine` needs the images, and each image has its own. An image also
- * runs the contract tests of its ancestors, which get the image under test and the files with its promises.
+ * runs the contract tests of its ancestors, which get the image under test and the files with its promises. `long`
+ * takes too long for CI, and runs only on request.
  *
  * @param {string} workspace
  * @returns {import('vitest/config').TestProjectInlineConfiguration[]}
@@ -23,6 +24,7 @@ export function testProjects(workspace) {
   return [
     project('unit', 0, ['{packages,tools}/*/src/**/*.test.ts']),
     project('engine', 1, ['{packages,tools}/*/tests/**/*.test.ts']),
+    ...(process.argv.includes('--project=long') ? [project('long', 1, ['tools/*/tests/*.long.ts'])] : []),
     ...images.map((name) => {
       const family = lineage(`images/${name}`, dependenciesIn(workspace));
       const include = [

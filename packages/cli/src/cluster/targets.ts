@@ -29,11 +29,13 @@ export function targetNames(cluster: Cluster): string[] {
 /**
  * Returns the first running container that `findTargets` finds.
  *
+ * @param preferredHost the Swarm's manager, which needs no further connection
  * @throws CliError `NODE_DOWN`, `SERVICE_UNKNOWN`
  */
-export function findRunningTarget(cluster: Cluster, name: string): FoundContainer {
+export function findRunningTarget(cluster: Cluster, name: string, preferredHost?: string): FoundContainer {
   const targets = findTargets(cluster, name);
-  const running = targets.find(({ state }) => state === 'running');
+  const candidates = targets.filter(({ state }) => state === 'running');
+  const running = candidates.find(({ host }) => host === preferredHost) ?? candidates[0];
   if (running) return running;
   const [first] = targets;
   const { service, state, isByHand } = first;

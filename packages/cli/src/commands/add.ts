@@ -17,7 +17,7 @@ import { clusterContainers, clusterNames } from '../model/labels.ts';
 import { DEFAULT_SERVICE } from '../model/service-variables.ts';
 import { resultText } from '../output/result-text.ts';
 import { createPaint } from '../output/text.ts';
-import { openCluster } from './open-cluster.ts';
+import { openCluster, requireSingleHost } from './open-cluster.ts';
 import {
   clusterOptions,
   env,
@@ -89,6 +89,7 @@ export const add = defineCommand({
   locks: true,
   async run(values, host) {
     const orchestrator = await openCluster(values, host);
+    requireSingleHost(orchestrator, 'add');
     const found = await requireCluster(await orchestrator.read());
     requireBalancer(found);
     const { engine, all, containers, name } = found;

@@ -7,12 +7,11 @@ import { type PreparedImage, type PreparedImages, prepareImages } from '../deplo
 import { planApp } from '../deploy/app/plan.ts';
 import { readApp, readFileContents, rejectLocalMounts } from '../deploy/app/read-app.ts';
 import type { ConvergeOptions } from '../deploy/converge/converge.ts';
-import { SingleHostOrchestrator } from '../deploy/single-host.ts';
 import type { Engine } from '../engine/engine.ts';
 import { appPlanText } from '../output/plan-text.ts';
 import { appResultText } from '../output/result-text.ts';
 import { createPaint } from '../output/text.ts';
-import { connectToCluster } from './open-cluster.ts';
+import { connectToOrchestrator } from './open-cluster.ts';
 import type { CommandHost } from './parser/command.ts';
 
 export interface FileDeployOptions extends ConvergeOptions {
@@ -29,21 +28,25 @@ export async function deployFile(
   const paint = createPaint(stdout);
   const app = await readApp(project, options.cluster, progress);
   const loaded = { app, project, contents: await readFileContents(app, project) };
-  const engine = await connectToCluster({ host: app.cluster.host || undefined }, host);
+  const { swarm: settings } = app.cluster;
+  const location = { name: app.name, host: app.cluster.host || undefined };
+  const { engine, orchestrator } = await connectToOrchestrator(location, host, settings !== undefined);
+  const { swarm } = orchestrator;
   if (!engine.isLocal) await rejectLocalMounts(app, project);
   // The lock is taken after the build, so that a long one does not delay someone else's rollback.
   const sources = app.services.map(({ source }) => source);
   const images = await prepareImages(sources, { name: app.name, compose: project.compose, engine }, host);
   await host.lock(engine, app.name);
 
-  const orchestrator = new SingleHostOrchestrator(engine, app.name, host);
   const found = await orchestrator.read();
   const files = project.files.map(({ path }) => relative(directory, path)).join(', ');
   const heading = `Plan for ${app.name} at ${engine.host}, from ${files}:`;
   let plan = await planApp(loaded, images.byService, found);
-  stdout.write(appPlanText(heading, plan, images.transfers, paint));
+  const additions = ((await swarm?.newHosts()) ?? []).map((name) => `add the host ${name}`);
+  stdout.write(appPlanText(heading, plan, [...additions, ...images.transfers], paint));
   if (options['dry-run']) return;
 
+  if (settings) await swarm?.prepare(settings, options);
   await images.deliver();
   if (images.transfers.length > 0) {
     // A pulled image may turn out to differ, and to expose another port.
@@ -53,6 +56,7 @@ export async function deployFile(
     plan = delivered;
   }
   const release = await applyApp(loaded, plan, found, orchestrator, options, host);
+  await swarm?.settle(options);
   const headline = `${app.name} runs release ${release.number}`;
   if (plan.changes.length + plan.balancerChanges.length === 0) {
     stdout.write(`${headline}\n`);

@@ -53,8 +53,11 @@ export const down = defineCommand({
     }
     if (!engine.isLocal) host.progress.print(`Removing ${service ?? name} at ${engine.host}\n`);
     try {
-      if (service === undefined) await removeCluster(found, networks, host);
-      else await removeService(service, found, orchestrator, host);
+      if (service === undefined) {
+        await orchestrator.swarm?.removeTasks();
+        await removeCluster(await orchestrator.read(), networks, host);
+        await orchestrator.swarm?.removeKeys(!volumes);
+      } else await removeService(service, found, orchestrator, host);
     } finally {
       // This also runs after a failure, because the next run cannot find the volumes of removed containers.
       await settleVolumes(found, volumes, host);

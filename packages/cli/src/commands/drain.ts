@@ -1,35 +1,43 @@
+import { allContainers } from '../cluster/cluster.ts';
 import { findNode } from '../cluster/lookup.ts';
 import { startCommand } from '../cluster/overview/problem.ts';
 import { requireAnyNodes } from '../cluster/unmanaged.ts';
+import type { RolloutOptions } from '../deploy/context.ts';
 import { displayName, type FoundContainer, isLive } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
 import { drainText } from '../output/drain-text.ts';
 import { openCluster } from './open-cluster.ts';
-import { clusterOptions, node, readyTimeout } from './options/common-options.ts';
-import { flag, required } from './options/options.ts';
-import { defineCommand } from './parser/command.ts';
+import { clusterOptions, node, readyTimeout, target } from './options/common-options.ts';
+import { flag, type ValuesOf } from './options/options.ts';
+import { type CommandHost, defineCommand } from './parser/command.ts';
 
 export const drain = defineCommand({
-  usage: 'drain <node>',
-  summary: 'Take a node out of rotation without stopping it',
+  usage: 'drain [node]',
+  summary: 'Take a node out of rotation, or move the nodes off a host',
   details: [
     'The balancers stop sending new requests to the node, and requests in flight complete. Use this to ' +
       'inspect a node, or before you stop it yourself. A restart puts the node back into rotation.',
     'For a worker (ROLLCALL_PORT=none), draining stops the app and --undo starts it again.',
+    'On a Swarm, --host starts new nodes on the other hosts and then removes those of this one. Its balancer keeps serving.',
   ],
   options: {
-    node: required(node),
-    undo: flag({ description: 'Put the node back into rotation' }),
+    node,
+    host: target({ description: 'Name of a host to drain instead of a node' }),
+    undo: flag({ description: 'Put the node back into rotation, or use the host again' }),
     'ready-limit': readyTimeout,
     ...clusterOptions,
   },
   examples: [
     ['Stop sending requests to s2', 'rollcall drain s2'],
     ['Put it back into rotation', 'rollcall drain s2 --undo'],
+    ['Prepare a host for maintenance', 'rollcall drain --host web2'],
   ],
   locks: true,
   async run(values, host) {
-    const { node: nodeName, undo } = values;
+    const { node: nodeName, host: hostName, undo } = values;
+    if (hostName !== undefined && nodeName === undefined) return await drainHost(hostName, values, host);
+    if (nodeName === undefined) throw new CliError('USAGE', 'NODE is missing');
+    if (hostName !== undefined) throw new CliError('USAGE', 'name either a node or a host');
     const orchestrator = await openCluster(values, host);
     const container = findNode(await requireAnyNodes(await orchestrator.read()), nodeName);
     requireDrainable(container);
@@ -40,6 +48,23 @@ export const drain = defineCommand({
     } else host.stdout.write(`${drainText(title, await orchestrator.drain(container))}\n`);
   },
 });
+
+async function drainHost(
+  name: string,
+  values: ValuesOf<typeof clusterOptions> & RolloutOptions & { readonly undo: boolean },
+  host: CommandHost,
+): Promise<void> {
+  const orchestrator = await openCluster(values, host);
+  if (!orchestrator.swarm) throw new CliError('USAGE', '--host needs a cluster on a Swarm');
+  await orchestrator.swarm.setHostDrained(name, !values.undo, values);
+  if (values.undo) return void host.stdout.write(`${name} takes nodes again\n`);
+  const remaining = allContainers(await orchestrator.read())
+    .filter((each) => each.host?.toLowerCase() === name.toLowerCase() && isLive(each))
+    .map(({ node }) => node);
+  host.stdout.write(
+    `${name} is drained${remaining.length > 0 ? `, and still runs ${remaining.join(', ')}` : ''}\n`,
+  );
+}
 
 function requireDrainable(container: FoundContainer): void {
   const { role, state } = container;

@@ -25,7 +25,8 @@ export const exec = defineCommand({
   locks: false,
   async run(values, host) {
     const orchestrator = await openCluster(values, host);
-    const container = findRunningTarget(await requireAnyNodes(await orchestrator.read()), values.target);
+    const found = await requireAnyNodes(await orchestrator.read());
+    const container = findRunningTarget(found, values.target, await orchestrator.swarm?.managerName());
     await runAttached(values, host, (options) => orchestrator.exec(container, options));
   },
 });

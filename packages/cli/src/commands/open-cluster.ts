@@ -3,6 +3,9 @@ import type { Orchestrator } from '../deploy/orchestrator.ts';
 import { SingleHostOrchestrator } from '../deploy/single-host.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Host } from '../host.ts';
+import { CliError } from '../model/errors.ts';
+import { CLUSTER_LABEL } from '../model/labels.ts';
+import { MANAGER_LABEL } from '../model/swarm.ts';
 import type { clusterOptions } from './options/common-options.ts';
 import type { ValuesOf } from './options/options.ts';
 import type { CommandHost } from './parser/command.ts';
@@ -19,9 +22,50 @@ export async function openCluster(
 }
 
 export async function openClusterAt(location: ClusterLocation, host: CommandHost): Promise<Orchestrator> {
-  const engine = await connectToCluster(location, host);
+  const { engine, orchestrator } = await connectToOrchestrator(location, host);
   await host.lock(engine, location.name);
-  return new SingleHostOrchestrator(engine, location.name, host);
+  return orchestrator;
+}
+
+/**
+ * An existing cluster stays on one host or on its Swarm.
+ *
+ * @param wantsSwarm what the app file specifies; undefined to accept either
+ * @throws CliError `SWARM_UNFIT`
+ */
+export async function connectToOrchestrator(
+  location: Pick<ClusterLocation, 'name' | 'host'>,
+  host: CommandHost,
+  wantsSwarm?: boolean,
+): Promise<{ engine: Engine; orchestrator: Orchestrator }> {
+  const { name } = location;
+  const engine = await connectToCluster(location, host);
+  const { labels } = (await engine.network(name)) ?? {};
+  const isSwarm = labels?.[CLUSTER_LABEL] === name ? MANAGER_LABEL in labels : wantsSwarm;
+  if (wantsSwarm !== undefined && wantsSwarm !== isSwarm) {
+    const conflict = isSwarm
+      ? 'on a Swarm, but the file has no swarm key'
+      : 'on one host, but the file has the swarm key';
+    throw new CliError('SWARM_UNFIT', `the cluster "${name}" runs ${conflict}`, {
+      advice:
+        'To move it, run `rollcall down`, which keeps the volumes and certificates, and then deploy again.',
+    });
+  }
+  if (!isSwarm) return { engine, orchestrator: new SingleHostOrchestrator(engine, name, host) };
+  const [{ connectToSwarm }, { SwarmOrchestrator }] = await Promise.all([
+    import('../engine/swarm/connect.ts'),
+    import('../deploy/swarm/orchestrator.ts'),
+  ]);
+  const manager = await connectToSwarm(engine, name, host.progress);
+  return { engine: manager, orchestrator: new SwarmOrchestrator(manager, host) };
+}
+
+/** @throws CliError `USAGE` for a cluster on a Swarm, which only its app file can describe */
+export function requireSingleHost({ swarm }: Orchestrator, command: string): void {
+  if (!swarm) return;
+  throw new CliError('USAGE', `\`rollcall ${command}\` does not work on a Swarm`, {
+    advice: 'Change the Compose file, and run `rollcall deploy`.',
+  });
 }
 
 export async function connectToCluster(

@@ -19,7 +19,7 @@ import { serviceNodes } from '../model/nodes.ts';
 import { DEFAULT_SERVICE } from '../model/service-variables.ts';
 import { resultText } from '../output/result-text.ts';
 import { createPaint } from '../output/text.ts';
-import { openClusterAt } from './open-cluster.ts';
+import { openClusterAt, requireSingleHost } from './open-cluster.ts';
 import { balancerOptions, portOptions } from './options/balancer-options.ts';
 import {
   clusterOptions,
@@ -105,6 +105,7 @@ export const up = defineCommand({
   async run(values, host) {
     const location = await locateCluster({ cluster: values.cluster, files: values.file }, host);
     const orchestrator = await openClusterAt(location, host);
+    requireSingleHost(orchestrator, 'up');
     const found = await orchestrator.read();
     if (location.isFromFile && values.cluster === undefined && found.containers.length === 0) {
       throw new CliError('USAGE', `a Compose file describes the cluster "${found.name}"`, {

@@ -3,6 +3,7 @@ import { type Cluster, readCluster } from '../cluster/cluster.ts';
 import type { SecretTexts } from '../cluster/secrets.ts';
 import type { FileForContainer } from '../engine/engine.ts';
 import { READY_TIMEOUT_SECONDS, WATCH_SECONDS } from '../model/defaults.ts';
+import { KEY_FILE } from '../model/mounts.ts';
 import type { Progress } from '../model/progress.ts';
 
 /** A snapshot of a cluster, and everything that a command needs to change it. */
@@ -54,9 +55,6 @@ export async function createContext(
     keyFile: { path: KEY_FILE, content: `${await gossipKey(cluster)}\n`, mode: 0o400 },
   };
 }
-
-/** The path is the same in every image. */
-const KEY_FILE = '/etc/rollcall/gossip.key';
 
 /** The key that the cluster's containers have, or a new one for a new cluster. */
 async function gossipKey({ engine, containers }: Cluster): Promise<string> {

@@ -3,8 +3,9 @@ import type { Overview } from '../cluster/overview/overview.ts';
 import type { SecretTexts } from '../cluster/secrets.ts';
 import type { LogOptions } from '../engine/engine.ts';
 import type { AttachedProcess, ExecOptions } from '../engine/processes.ts';
-import type { FoundContainer } from '../model/container.ts';
+import type { DesiredContainer, FoundContainer } from '../model/container.ts';
 import type { TemplateContainer } from '../model/nodes.ts';
+import type { SwarmSettings } from '../model/swarm.ts';
 import type { RolloutOptions } from './context.ts';
 import type { ServiceKey } from './converge/target.ts';
 import type { DrainResult } from './drain.ts';
@@ -23,11 +24,35 @@ export interface ApplyOptions extends RolloutOptions {
 
 export type RestartOptions = RolloutOptions & Pacing;
 
+export type NodeImage = Pick<DesiredContainer, 'spec' | 'imageId'>;
+
+/** What only a cluster on several hosts needs. */
+export interface SwarmOperations {
+  managerName(): Promise<string | undefined>;
+  /** The names of the hosts that have joined the Swarm since the last deploy. */
+  newHosts(): Promise<string[]>;
+  /** Why the nodes of a service stay on the manager; undefined if they are spread over the hosts. */
+  whyPinned(nodes: NodeImage): Promise<string | undefined>;
+  /** Creates the cluster's network, stores its settings, and adds the new hosts. */
+  prepare(settings: SwarmSettings, options: RolloutOptions): Promise<void>;
+  /** Brings images to every host that may run them, so that a failure there changes nothing. */
+  deliverImages(images: readonly NodeImage[]): Promise<void>;
+  /** Evens out the nodes over the hosts, and removes unused images and secrets. */
+  settle(options: RolloutOptions): Promise<void>;
+  setHostDrained(name: string, isDrained: boolean, options: RolloutOptions): Promise<void>;
+  /** Removes the services and their images, and releases the hosts. */
+  removeTasks(): Promise<void>;
+  /** The ACME account and the local CA derive from the HTTPS secret, so it is kept along with the certificates. */
+  removeKeys(keepsHttpsSecret: boolean): Promise<void>;
+}
+
 /**
  * Runs the nodes of one cluster. Commands state what they want through this interface and leave open how containers
  * are created, placed and replaced. All methods throw `CliError`.
  */
 export interface Orchestrator {
+  /** Undefined for a cluster on one host. */
+  readonly swarm: SwarmOperations | undefined;
   /** Reads the nodes that Rollcall manages. A cluster that does not exist has none. */
   read(): Promise<Cluster>;
   /**

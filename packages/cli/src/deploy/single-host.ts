@@ -11,7 +11,7 @@ import type { ServiceKey } from './converge/target.ts';
 import { type DrainResult, untilDrained } from './drain.ts';
 import { startExec, startOneOff } from './one-off/attached.ts';
 import { finishJobs, type Job, runJob } from './one-off/job.ts';
-import type { ApplyOptions, Orchestrator, RestartOptions } from './orchestrator.ts';
+import type { ApplyOptions, Orchestrator, RestartOptions, SwarmOperations } from './orchestrator.ts';
 import { reconcilePlain } from './plain/reconcile.ts';
 import { untilAllReady, untilReady } from './readiness/wait.ts';
 import { all } from './reconcile/all.ts';
@@ -25,6 +25,7 @@ type Session = Pick<DeployContext, 'progress' | 'signal'>;
 
 /** Runs a cluster on one engine. */
 export class SingleHostOrchestrator implements Orchestrator {
+  readonly swarm: SwarmOperations | undefined = undefined;
   readonly #cluster: Pick<Cluster, 'name' | 'engine'>;
   readonly #session: Session;
   readonly #readAll: () => Promise<Cluster>;

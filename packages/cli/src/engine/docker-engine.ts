@@ -17,7 +17,7 @@ import { portHolderOptions } from './balancer-ports.ts';
 import { type ContainerDefaults, readContainerDefaults } from './container-defaults.ts';
 import { containerOptions } from './container-options.ts';
 import { DockerImageStore } from './docker-image-store.ts';
-import { logLines, timedStdout } from './docker-logs.ts';
+import { containerLog, logLines, timedStdout } from './docker-logs.ts';
 import { DockerProcesses } from './docker-processes.ts';
 import { DockerVolumeStore } from './docker-volume-store.ts';
 import type {
@@ -173,13 +173,20 @@ export class DockerEngine extends DockerImageStore implements Engine {
     optionsFor: (defaults: ContainerDefaults) => { readonly name: string },
   ): Promise<string> {
     const Image = await this.referenceFor(cluster, container);
-    const reading = this.#defaults.get(container.imageId) ?? readContainerDefaults(this.docker, Image);
-    this.#defaults.set(container.imageId, reading);
-    const defaults = await this.ask(`create a container from the image ${container.spec.image}`, reading);
-    const options = { ...optionsFor(defaults), Image };
+    const options = { ...optionsFor(await this.containerDefaults(container, Image)), Image };
     const created = this.docker.createContainer(options);
     const { id } = await this.ask(`create the container ${options.name}`, created);
     return id;
+  }
+
+  /** @param reference the `referenceFor` the container */
+  protected async containerDefaults(
+    { imageId, spec }: DesiredContainer,
+    reference: string,
+  ): Promise<ContainerDefaults> {
+    const reading = this.#defaults.get(imageId) ?? readContainerDefaults(this.docker, reference);
+    this.#defaults.set(imageId, reading);
+    return await this.ask(`create a container from the image ${spec.image}`, reading);
   }
 
   async putFile(id: string, file: FileForContainer): Promise<void> {
@@ -279,10 +286,10 @@ export class DockerEngine extends DockerImageStore implements Engine {
   }
 
   logs(id: string, options: LogOptions): AsyncIterable<string> {
-    return logLines(this.docker.getContainer(id), this.host, options);
+    return logLines(containerLog(this.docker.getContainer(id)), this.host, options);
   }
 
   stdout(id: string, options: StdoutOptions): AsyncIterable<StdoutLine> {
-    return timedStdout(this.docker.getContainer(id), this.host, options);
+    return timedStdout(containerLog(this.docker.getContainer(id)), this.host, options);
   }
 }

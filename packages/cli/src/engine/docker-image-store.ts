@@ -36,7 +36,7 @@ const NO_NAME = '<none>';
 /** The images of a Docker engine, or of one with a compatible API. */
 export class DockerImageStore implements ImageStore {
   readonly host: string;
-  protected readonly docker: Docker;
+  readonly docker: Docker;
   /** The IDs of substitutes for deleted images, by their kept names: containers are created concurrently. */
   readonly #substitutes = new Map<string, Promise<string>>();
 

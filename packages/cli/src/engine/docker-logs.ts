@@ -1,11 +1,11 @@
 /** Reads the log of a container. */
 import type { Readable } from 'node:stream';
-import { type Container, linesOf } from '@rollcall/docker';
+import { type Chunks, type Container, linesOf } from '@rollcall/docker';
 import type { LogOptions, StdoutLine, StdoutOptions } from './engine.ts';
 import { engineError } from './engine-error.ts';
 import { stdoutLines } from './stdout-lines.ts';
 
-interface Query {
+export interface LogQuery {
   readonly stdout: boolean;
   readonly stderr: boolean;
   readonly timestamps: boolean;
@@ -13,8 +13,19 @@ interface Query {
   readonly since?: number;
 }
 
+/** Requests the frames of a log. */
+export type LogSource = (query: LogQuery, follow: boolean, signal: AbortSignal | undefined) => Chunks;
+
+export function containerLog(container: Container): LogSource {
+  return async function* (query, follow, signal) {
+    if (!follow) yield await container.logs({ ...query, follow });
+    else
+      yield* (await container.logs({ ...query, follow, ...(signal && { abortSignal: signal }) })) as Readable;
+  };
+}
+
 export async function* logLines(
-  container: Container,
+  source: LogSource,
   host: string,
   options: LogOptions,
 ): AsyncGenerator<string> {
@@ -25,11 +36,11 @@ export async function* logLines(
     timestamps,
     ...(tail !== 'all' && { tail }),
   };
-  for await (const { text } of linesOf(chunks(container, host, query, options))) yield text;
+  for await (const { text } of linesOf(chunks(source, host, query, options))) yield text;
 }
 
 export function timedStdout(
-  container: Container,
+  source: LogSource,
   host: string,
   options: StdoutOptions,
 ): AsyncGenerator<StdoutLine> {
@@ -40,24 +51,18 @@ export function timedStdout(
     timestamps: true,
     ...(since && { since: Math.floor(Date.parse(since) / 1000) }),
   };
-  return stdoutLines(chunks(container, host, query, options));
+  return stdoutLines(chunks(source, host, query, options));
 }
 
 /** An aborted signal ends the log without an error. */
 async function* chunks(
-  container: Container,
+  source: LogSource,
   host: string,
-  query: Query,
+  query: LogQuery,
   { follow, signal }: Pick<LogOptions, 'follow' | 'signal'>,
 ): AsyncGenerator<Buffer> {
   try {
-    if (!follow) yield await container.logs({ ...query, follow: false });
-    else
-      yield* (await container.logs({
-        ...query,
-        follow: true,
-        ...(signal && { abortSignal: signal }),
-      })) as Readable;
+    yield* source(query, follow, signal);
   } catch (error) {
     if (!signal?.aborted) throw engineError(host, "read a container's log", error);
   }

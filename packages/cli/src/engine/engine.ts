@@ -26,6 +26,8 @@ export interface ContainerLife {
   /** The exit code of the last run; 0 if it never ran. */
   readonly exitCode: number;
   readonly outOfMemory: boolean;
+  /** What Swarm reports about a task that is not running. */
+  readonly taskStatus?: string;
   /** How often the engine has restarted it automatically. */
   readonly restarts: number;
   readonly startedAt: Date | undefined;

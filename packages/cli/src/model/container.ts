@@ -113,6 +113,8 @@ export interface FoundContainer {
   readonly spec: Spec | undefined;
   readonly state: ContainerState;
   readonly createdAt: Date;
+  /** The name of its host, in a Swarm. */
+  readonly host?: string;
   /** The connected networks, including the cluster's. */
   readonly networks: readonly string[];
   /** The mounts, excluding Rollcall's own volumes. */

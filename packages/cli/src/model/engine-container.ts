@@ -11,6 +11,8 @@ export interface EngineContainer {
   readonly labels: Readonly<Record<string, string>>;
   readonly state: ContainerState;
   readonly createdAt: Date;
+  /** The name of its host, in a Swarm. */
+  readonly host?: string;
   /** The networks that it is connected to. */
   readonly networks: readonly string[];
   /** The host's TCP ports that are forwarded to it. */

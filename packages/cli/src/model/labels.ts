@@ -1,5 +1,5 @@
 import * as v from 'valibot';
-import type { DesiredContainer, FoundContainer } from './container.ts';
+import type { DesiredContainer, FoundContainer, Spec } from './container.ts';
 import type { EngineContainer } from './engine-container.ts';
 import { extraSettings } from './extra-settings.ts';
 import { byNumber } from './names.ts';
@@ -71,15 +71,35 @@ export function identityLabels(
 
 export function containerLabels(
   cluster: string,
-  { node, role, spec, slot, isPlaceholder }: Omit<DesiredContainer, 'imageId'>,
+  container: Omit<DesiredContainer, 'imageId'>,
 ): Record<string, string> {
+  return { ...sharedLabels(cluster, container), ...instanceLabels(container) };
+}
+
+/** The labels that all containers with one spec have in common. */
+export function sharedLabels(
+  cluster: string,
+  { role, spec }: Pick<DesiredContainer, 'role' | 'spec'>,
+): Record<string, string> {
+  return { ...identityLabels(cluster, { role, spec }), [SPEC_LABEL]: JSON.stringify(spec) };
+}
+
+export function instanceLabels({
+  node,
+  slot,
+  isPlaceholder,
+}: Pick<DesiredContainer, 'node' | 'slot' | 'isPlaceholder'>): Record<string, string> {
   return {
-    ...identityLabels(cluster, { role, spec }),
     [NODE_LABEL]: node,
-    [SPEC_LABEL]: JSON.stringify(spec),
     ...(slot !== undefined && { [SLOT_LABEL]: slot }),
     ...(isPlaceholder && { [PLACEHOLDER_LABEL]: 'true' }),
   };
+}
+
+/** Undefined if the label is missing or unreadable. */
+export function specInLabels(all: Readonly<Record<string, string>>): Spec | undefined {
+  const parsed = v.safeParse(specLabel, all[SPEC_LABEL]);
+  return parsed.success ? parsed.output : undefined;
 }
 
 /** Selects a cluster's nodes. Balancers come first, and each role is sorted by number. */
@@ -116,6 +136,7 @@ function labeledContainers(cluster: string, all: readonly EngineContainer[]): Fo
     return [
       {
         ...known,
+        ...(container.host !== undefined && { host: container.host }),
         ...(placeholder !== undefined && { isPlaceholder: true as const }),
         ...(held !== undefined && heldPorts(held, cluster, all)),
       },

@@ -13,6 +13,7 @@ export interface Mount {
 
 /** This directory contains the gossip key. */
 export const KEY_DIRECTORY = '/etc/rollcall';
+export const KEY_FILE = `${KEY_DIRECTORY}/gossip.key`;
 export const SECRETS_DIRECTORY = '/run/secrets';
 /** Balancers store the certificates that they obtain here. */
 export const CERTIFICATE_STORE = '/var/lib/rollcall';

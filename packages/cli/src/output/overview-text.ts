@@ -7,7 +7,7 @@ import { serverName } from '../model/server-name.ts';
 import { DEFAULT_SERVICE, routesVariable } from '../model/service-variables.ts';
 import { certificatesTable, sameOrEach, trustNote } from './certificates.ts';
 import { routeNotes } from './notes.ts';
-import { addressesText } from './result-text.ts';
+import { balancerAddresses } from './result-text.ts';
 import { age, asTyped, type Color, list, type Paint, table } from './text.ts';
 
 const NOTHING = '-';
@@ -30,18 +30,15 @@ export function overviewText(overview: Overview, now: Date, paint: Paint, engine
       });
   const others = isPlain(overview) ? [] : nodes.filter(({ service }) => service === null);
   const refusals = refused.map(({ by, name, reason }) => `${name} (at ${by}): ${reason}`);
-  const problemLines = problems.map(({ node, problem }) => asTyped(`${titles.get(node)}: ${problem}`));
+  const problemLines = [
+    ...(overview.swarm ?? []).flatMap((host) => host.problems.map((problem) => `${host.name}: ${problem}`)),
+    ...problems.map(({ node, problem }) => `${titles.get(node)}: ${problem}`),
+  ].map(asTyped);
   const parts = [
-    table(
-      ['BALANCER', 'CONTAINER', 'IMAGE', 'AGE', 'ADDRESSES'],
-      balancers.map((line) => {
-        const published = line.container?.published;
-        return [
-          ...containerCells(line, now, paint),
-          published ? addressesText(published, serverName(engineHost)) : NOTHING,
-        ];
-      }),
-    ),
+    hostsTable(overview, paint),
+    containersTable('BALANCER', balancers, now, paint, ['ADDRESSES'], (line) => [
+      balancerAddresses(line, overview, serverName(engineHost)) ?? NOTHING,
+    ]),
     ...groups,
     others.length > 0 ? `${paint('cyan', 'UNKNOWN SERVICE')}\n${nodesTable(others, titles, now, paint)}` : '',
     plainTable(overview, now, paint),
@@ -88,31 +85,54 @@ function nodesTable(
 ): string {
   const balancers = [...new Set(nodes.flatMap(({ seenBy }) => Object.keys(seenBy)))];
   const hasReleases = nodes.some(({ container }) => container?.release !== undefined);
-  return table(
-    [
-      'NODE',
-      'CONTAINER',
-      'IMAGE',
-      'AGE',
-      ...(hasReleases ? ['RELEASE'] : []),
-      ...balancers.map((balancer) => `AT ${titles.get(balancer)}`),
-    ],
-    nodes.map((line) => [
-      ...containerCells(line, now, paint),
-      ...(hasReleases ? [releaseCell(line)] : []),
-      ...balancers.map((balancer) => serverCell(line.seenBy[balancer], paint)),
-    ]),
-  );
+  const headings = [
+    ...(hasReleases ? ['RELEASE'] : []),
+    ...balancers.map((balancer) => `AT ${titles.get(balancer)}`),
+  ];
+  return containersTable('NODE', nodes, now, paint, headings, (line) => [
+    ...(hasReleases ? [releaseCell(line)] : []),
+    ...balancers.map((balancer) => serverCell(line.seenBy[balancer], paint)),
+  ]);
 }
 
 function plainTable({ plain = [] }: Overview, now: Date, paint: Paint): string {
   if (plain.length === 0) return '';
+  const lines = plain.map((line) => ({ ...line, phase: null }));
+  return containersTable('PLAIN', lines, now, paint, ['RELEASE', 'SERVICE'], (line) => [
+    releaseCell(line),
+    line.service,
+  ]);
+}
+
+function hostsTable({ swarm }: Overview, paint: Paint): string {
+  if (!swarm) return '';
   return table(
-    ['PLAIN', 'CONTAINER', 'IMAGE', 'AGE', 'RELEASE', 'SERVICE'],
-    plain.map((line) => [
-      ...containerCells({ ...line, phase: null }, now, paint),
-      releaseCell(line),
-      line.service,
+    ['HOST', 'STATE', 'ADDRESS', 'DOCKER'],
+    swarm.map(({ name, state, isManager, address, engineVersion }) => [
+      name,
+      paint(state === 'ready' ? 'green' : 'yellow', isManager ? `${state}, manager` : state),
+      address,
+      engineVersion,
+    ]),
+  );
+}
+
+/** The columns that all containers have, followed by those of their kind. */
+function containersTable<Line extends Pick<NodeLine, 'node' | 'container' | 'phase'>>(
+  kind: string,
+  lines: readonly Line[],
+  now: Date,
+  paint: Paint,
+  headings: readonly string[],
+  cells: (line: Line) => string[],
+): string {
+  const hasHosts = lines.some(({ container }) => container?.host !== undefined);
+  return table(
+    [kind, 'CONTAINER', 'IMAGE', 'AGE', ...(hasHosts ? ['HOST'] : []), ...headings],
+    lines.map((line) => [
+      ...containerCells(line, now, paint),
+      ...(hasHosts ? [line.container?.host ?? NOTHING] : []),
+      ...cells(line),
     ]),
   );
 }

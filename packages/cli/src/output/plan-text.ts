@@ -10,7 +10,7 @@ import { type Paint, table } from './text.ts';
 
 type Row = readonly [action: string, subject: string, details: string];
 
-/** @param transfers the images that have to be shipped or pulled */
+/** @param transfers the hosts to add, and the images to ship or pull */
 export function appPlanText(
   heading: string,
   plan: AppPlan,

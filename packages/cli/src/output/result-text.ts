@@ -1,6 +1,6 @@
 import { isIP } from 'node:net';
 import { INTERNAL_ROUTE, tcpPortOf } from '@rollcall/membership';
-import type { Overview } from '../cluster/overview/overview.ts';
+import type { NodeLine, Overview } from '../cluster/overview/overview.ts';
 import { type Published, statsAddress } from '../model/container.ts';
 import { clusterFlag } from '../model/flags.ts';
 import { serverName } from '../model/server-name.ts';
@@ -23,9 +23,10 @@ export function resultText(
   { service, engineHost }: { readonly service?: string | undefined; readonly engineHost?: string } = {},
 ): string {
   const server = serverName(engineHost);
-  const addresses = overview.nodes.flatMap(({ node, container }) =>
-    container?.published ? [`${node.padEnd(8)}  ${addressesText(container.published, server)}`] : [],
-  );
+  const addresses = overview.nodes.flatMap((line) => {
+    const text = balancerAddresses(line, overview, server);
+    return text === undefined ? [] : [`${line.node.padEnd(8)}  ${text}`];
+  });
   const flag = clusterFlag(overview.cluster);
   const commands = [
     ...sampleRequests(overview, service, server),
@@ -122,16 +123,28 @@ export function requestFor(route: string, published: Published, server?: string)
   return `curl ${host === '' ? '' : `-H "Host: ${host}" `}${url(machine, published.http)}${path}`;
 }
 
-/** Lists the host addresses of a balancer. */
-export function addressesText(published: Published, server?: string): string {
+/** Lists the host addresses of a balancer; undefined for any other node. In a Swarm, only the manager has the stats page. */
+export function balancerAddresses(
+  { container }: NodeLine,
+  { swarm = [] }: Overview,
+  server: string | undefined,
+): string | undefined {
+  if (!container?.published) return undefined;
+  const worker = swarm.find(({ name, isManager }) => name === container.host && !isManager);
+  return addressesText(container.published, worker?.address ?? server, !worker);
+}
+
+export function addressesText(published: Published, server?: string, hasStatsPage = true): string {
   const { bind, http, https, stats, tcp = {} } = published;
   const machine = reachableAt(bind, server);
   const ports = Object.entries(tcp).map(
     ([port, hostPort]) => `  tcp:${port} at ${urlHost(machine)}:${hostPort}`,
   );
   const secure = https === undefined ? '' : `  https at ${urlHost(machine)}:${https}`;
-  const statsPage = url(reachableAt(statsAddress(published), server), stats);
-  return `${url(machine, http)}${secure}  stats page ${statsPage}${ports.join('')}`;
+  const statsPage = hasStatsPage
+    ? `  stats page ${url(reachableAt(statsAddress(published), server), stats)}`
+    : '';
+  return `${url(machine, http)}${secure}${statsPage}${ports.join('')}`;
 }
 
 function url(machine: string, port: number): string {

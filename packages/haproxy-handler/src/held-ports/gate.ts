@@ -6,6 +6,9 @@ import type { HeldPort } from './parse.ts';
 /** After this time, serving what is known is better than letting clients wait any longer. */
 const PREPARATION_MS = 20_000;
 
+/** A balancer's problem until it serves its holders. Swarm stops a task's predecessor as soon as there is none. */
+export const NOT_ACCEPTING = 'it does not accept clients yet';
+
 export interface GateOptions {
   readonly held: readonly HeldPort[];
   readonly paths: {

@@ -91,7 +91,8 @@ export class WorkspaceCopy {
     const text = await readFile(path, 'utf8');
     await writeFile(
       path,
-      text.replace(/^FROM .*$/m, (line) => `${line}\nRUN ${command}`),
+      // The final stage is the only one without a name.
+      text.replace(/^FROM \S+$/m, (line) => `${line}\nRUN ${command}`),
     );
   }
 

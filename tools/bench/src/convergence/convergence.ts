@@ -98,7 +98,7 @@ function goalOf({ options, followed }: Found): Goal {
       measured: times.count > 0 ? `${middle} ms, p99 ${p99} ms` : 'never',
       isMet: times.median <= 100 && times.p99 <= 300,
     },
-    `HAProxy gives a new server its first request when all others have had one, which takes ${turnMs} ms at this load; ` +
-      'with more nodes than the machine can carry, a starting node takes CPU from the others',
+    `the app starts alongside its node, and is ready before that has joined; round robin adds up to ${turnMs} ms; ` +
+      'with many nodes, the machine is overloaded',
   );
 }

@@ -7,7 +7,7 @@ import { GrowingCluster, type Step, type StepOptions } from './growing-cluster.t
 const FULL = { sizes: [25, 50, 100, 200, 400], step: { restSeconds: 15, seconds: 30, lanes: 4 } };
 const QUICK = { sizes: [3], step: { restSeconds: 1, seconds: 1, lanes: 1 } };
 /** Of processor and memory at rest: what is left to the changes, and to whatever else the machine does. */
-const SHARE_MAX = 0.7;
+const SHARE_MAX = 0.6;
 
 /** One cluster with as many members as the machine carries. */
 export const gossip: Part = {
@@ -23,7 +23,9 @@ export const gossip: Part = {
       const steps: Step[] = [];
       for (const agents of sizes) {
         const last = steps.at(-1);
-        const shareThen = last ? (Math.max(last.machine.cpu, last.machine.memory) * agents) / last.agents : 0;
+        const growth = agents / (last?.agents ?? agents);
+        // Each agent tracks all others, so the CPU time grows with the square of their number.
+        const shareThen = last ? Math.max(last.machine.cpu * growth ** 2, last.machine.memory * growth) : 0;
         if (shareThen > SHARE_MAX && !quick) {
           log(`${agents} agents would overload this machine`);
           break;

@@ -18,6 +18,7 @@ import {
   type Server,
   type Statuses,
 } from '../node-status.ts';
+import type { SwarmHostLine } from '../swarm/host-lines.ts';
 import { type HostLine, hostLines } from './hosts.ts';
 import { describeProblem } from './problem.ts';
 import {
@@ -47,6 +48,8 @@ export interface Overview {
   readonly unpublished: readonly UnpublishedPort[];
   /** Members that a balancer does not use, and why. */
   readonly refused: readonly { readonly by: string; readonly name: string; readonly reason: string }[];
+  /** The machines, if the cluster runs on a Swarm. */
+  readonly swarm?: readonly SwarmHostLine[];
   /** The problems that the nodes or the engine report. */
   readonly problems: readonly { readonly node: string; readonly problem: string }[];
 }
@@ -74,6 +77,8 @@ export interface ContainerLine {
   readonly name: string;
   readonly id: string;
   readonly state: ContainerState;
+  /** The name of its host, in a Swarm. */
+  readonly host?: string;
   /** Null while it runs. */
   readonly exitCode: number | null;
   readonly image: string;
@@ -202,11 +207,12 @@ function seenBy(node: string, views: BalancerViews): NodeLine['seenBy'] {
 }
 
 function containerLine(container: FoundContainer, exitCode: number | undefined): ContainerLine {
-  const { name, id, state, imageId, createdAt, spec, isByHand, compose } = container;
+  const { name, id, state, imageId, createdAt, spec, isByHand, compose, host } = container;
   return {
     name,
     id,
     state,
+    ...(host !== undefined && { host }),
     exitCode: exitCode ?? null,
     image: spec?.image ?? imageId,
     imageId,

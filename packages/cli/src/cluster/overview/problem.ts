@@ -35,6 +35,7 @@ export async function describeProblem(
     return [status.problem, ...kills, ...exits.map(exitsText)].join('; ');
   }
   const life = await engine.life(id);
+  if (life.taskStatus) return await withLastLine(`its task is ${life.taskStatus}`, engine, container);
   if (isLive(container) || life.state === 'running') {
     // Between two crashes, the engine does not report the previous exit code.
     if (life.restarts === 0) return undefined;

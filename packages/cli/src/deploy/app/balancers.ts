@@ -34,7 +34,7 @@ export async function balancerSpecs(
 ): Promise<Spec[]> {
   const keys = app.cluster;
   const { 'balancer-image': image = DEFAULT_BALANCER_IMAGE, 'balancer-env': env = {} } = keys;
-  const defaults = serverName(keys.host) === undefined ? undefined : SERVER_DEFAULTS;
+  const defaults = serverName(keys.host) === undefined && !keys.swarm ? undefined : SERVER_DEFAULTS;
   const routes = app.services.flatMap(({ spec }) => spec.routes ?? []);
   // Services that were added with `rollcall up` keep their published ports.
   const others = containers.flatMap(({ spec }) => (spec?.isFromFile ? [] : (spec?.routes ?? [])));

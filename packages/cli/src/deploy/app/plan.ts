@@ -6,6 +6,7 @@ import { type SecretTexts, versionSecrets } from '../../cluster/secrets.ts';
 import { differences, type FoundContainer, isOpen, type Spec } from '../../model/container.ts';
 import { balancerName } from '../../model/names.ts';
 import { newestNode } from '../../model/nodes.ts';
+import { whyPinned } from '../../model/swarm.ts';
 import { type Change, planChanges } from '../converge/changes.ts';
 import { runningImageId } from '../converge/running-image.ts';
 import { routeHolders } from '../converge/succession.ts';
@@ -19,6 +20,7 @@ import {
 import { whyPortsClose } from '../ports/downtime.ts';
 import { requireOwnNetwork } from '../reconcile/networks.ts';
 import { requireRunnable } from '../reconcile/require-runnable.ts';
+import { balancerNames } from '../swarm/balancer-names.ts';
 import { balancerSpecs } from './balancers.ts';
 import type { App } from './file/app.ts';
 import { EXTENSION } from './file/extension.ts';
@@ -29,6 +31,8 @@ import type { FileContents } from './read-app.ts';
 import { withServiceNames } from './service-names.ts';
 import { completeSpec } from './service-spec.ts';
 import { requireUsableVolumes } from './volumes.ts';
+
+const SWARM_SECRET_BYTES = 500 * 1024;
 
 export interface BalancerChange {
   readonly node: string;
@@ -79,7 +83,11 @@ export async function planApp(
     plain: specsOf('plain'),
     balancers: ownBalancers,
   });
+  const { swarm } = app.cluster;
+  const serviceNames = balancerNames(named.services[0]?.serviceNames ?? [], named.plain, cluster.containers);
+  const balancers = swarm ? named.balancers.map((spec) => ({ ...spec, serviceNames })) : named.balancers;
   const specs = new Map([...named.services, ...named.plain].map((spec) => [spec.service, spec]));
+  if (swarm) project.reject(named.services.flatMap((spec) => unfitSecrets(spec, completed.secrets)));
   await requireRunnable([...specs.values()], engine);
   const resolving = app.services.map(
     async ({ service, role, count, dependsOn }): Promise<ServiceTarget[]> => {
@@ -103,8 +111,8 @@ export async function planApp(
   return {
     targets,
     changes: planChanges(targets, obsolete, containers, failed),
-    balancers: named.balancers,
-    balancerChanges: balancerChanges(named.balancers, cluster.containers),
+    balancers,
+    balancerChanges: (swarm ? swarmBalancerChanges : balancerChanges)(balancers, cluster.containers),
     secrets: completed.secrets,
     others: unlisted.filter((key) => !obsolete.includes(key)).map(({ service }) => service),
   };
@@ -145,12 +153,36 @@ function takenRoutes(targets: readonly ServiceTarget[], others: readonly FoundCo
   );
 }
 
+function unfitSecrets(spec: Spec, texts: SecretTexts): Problem[] {
+  const { service = '', secrets = {} } = spec;
+  return Object.entries(whyPinned(spec, []) ? {} : secrets).flatMap(([name, version]) => {
+    const bytes = texts.get(version)?.length ?? 0;
+    if (bytes > 0 && bytes < SWARM_SECRET_BYTES) return [];
+    const reason = `has ${name} with ${bytes} bytes, but Swarm needs at least 1 byte and less than 500 KiB`;
+    return [{ path: ['services', service, name.startsWith('/') ? 'configs' : 'secrets'], reason }];
+  });
+}
+
 async function failedJobs(containers: readonly FoundContainer[], { engine }: Cluster): Promise<Set<string>> {
   const jobs = containers.filter(({ spec }) => spec?.isJob);
   const failed = jobs.map(async ({ id, state, service = '' }) =>
     state === 'exited' && (await engine.life(id)).exitCode === 0 ? [] : [service],
   );
   return new Set((await Promise.all(failed)).flat());
+}
+
+/** The balancers of all hosts have one spec. */
+function swarmBalancerChanges(
+  specs: readonly Spec[],
+  containers: readonly FoundContainer[],
+): BalancerChange[] {
+  const found = containers.filter(({ role }) => role === 'balancer');
+  const node = balancerName(0);
+  if (found.length === 0) return [{ node, action: 'create', reasons: [] }];
+  const reasons = specs.flatMap((spec) =>
+    found.flatMap((old) => differences(old, { spec, imageId: old.imageId })),
+  );
+  return reasons.length > 0 ? [{ node, action: 'replace', reasons: [...new Set(reasons)] }] : [];
 }
 
 /** A balancer keeps its version of the image, which `rollcall upgrade` changes. */

@@ -18,7 +18,7 @@ import { keptVolumesText, unusedVolumes } from '../volumes/unused.ts';
 import type { Change } from './changes.ts';
 import { planStages } from './stages.ts';
 import { blocks, routeHolders } from './succession.ts';
-import { containersOf, type ServiceTarget, serviceContainers } from './target.ts';
+import { containersOf, isSameService, type ServiceTarget, serviceContainers } from './target.ts';
 
 export interface Convergence {
   readonly targets: readonly ServiceTarget[];
@@ -52,6 +52,14 @@ export async function converge(
   const cluster = await orchestrator.read();
   await orchestrator.finishJobs(cluster);
   const targets = await withImageIds(given, cluster, host);
+  const changedNodes = targets.filter(
+    (each) => each.role === 'backend' && changes.some((change) => isSameService(change, each)),
+  );
+  await orchestrator.swarm?.deliverImages([...(balancers ?? []), ...changedNodes]);
+  for (const target of changedNodes) {
+    const why = await orchestrator.swarm?.whyPinned(target);
+    if (why !== undefined) host.progress.note(`${target.service} runs only on the manager, because ${why}`);
+  }
   const options = { ...rollout, secrets };
   const before = serviceContainers(cluster);
   const removals = new Set(changes.filter(({ action }) => action === 'remove'));

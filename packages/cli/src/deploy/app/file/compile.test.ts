@@ -256,3 +256,27 @@ describe('properties', () => {
     expect(commandWords('A=1 migrate')[0]).toBe('/bin/sh');
   });
 });
+
+describe('x-rollcall.swarm', () => {
+  it.each([
+    [true, {}],
+    ['Yes', {}],
+    [false, undefined],
+    [
+      { Hosts: { two: 'deploy@two' }, mtu: '1450' },
+      { hosts: { two: 'ssh://deploy@two' }, mtu: 1450 },
+    ],
+  ])('%j is read as %j', (swarm, expected) => {
+    expect(compile(web(), { 'x-rollcall': { swarm } }).app?.cluster).toEqual({ swarm: expected });
+  });
+
+  it.each([
+    [{ swarm: { registry: 'team/shop' } }, 'swarm.registry must be a repository'],
+    [{ swarm: { registry: 'example.com/shop:1' } }, 'swarm.registry must be a repository'],
+    [{ swarm: { encrypt: true } }, 'did you mean'],
+    [{ swarm: true, bind: '127.0.0.1' }, 'bind is not supported with swarm'],
+    [{ swarm: true, balancers: 2 }, 'balancers is not supported with swarm'],
+  ])('%j is rejected', (keys, reason) => {
+    expect(problemsOf(web(), { 'x-rollcall': keys })).toEqual([expect.stringContaining(reason)]);
+  });
+});

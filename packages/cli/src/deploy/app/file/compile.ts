@@ -40,7 +40,7 @@ export function compileApp(document: unknown): Compiled {
     ...issueProblems(own.issues ?? [], [EXTENSION]),
     ...misspelledExtensions(document, []),
     ...(top.success ? projectProblems(top.output) : []),
-    ...(own.success ? balancerProblems(own.output) : []),
+    ...(own.success ? [...balancerProblems(own.output), ...swarmProblems(own.output)] : []),
     ...compiled.flatMap((each) => each.problems),
     ...routeConflicts(services),
     ...buildConflicts(services),
@@ -101,6 +101,17 @@ function balancerProblems({
   return needsHttps
     ? [...problems, { path: [EXTENSION, 'https-port'], reason: 'requires https: true' }]
     : problems;
+}
+
+function swarmProblems({ swarm, bind = '0.0.0.0', balancers = 1 }: ClusterExtension): Problem[] {
+  const reasons = {
+    ...(bind !== '0.0.0.0' && { bind: 'it publishes ports on all addresses' }),
+    ...(balancers !== 1 && { balancers: 'every host has one balancer' }),
+  };
+  return Object.entries(swarm ? reasons : {}).map(([key, why]) => ({
+    path: [EXTENSION, key],
+    reason: `is not supported with swarm, because ${why}: remove it`,
+  }));
 }
 
 function routeConflicts(services: readonly AppService[]): Problem[] {

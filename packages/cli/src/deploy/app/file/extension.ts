@@ -1,8 +1,10 @@
 /** The keys under `x-rollcall`, at the top of the file and in a service. */
 import * as v from 'valibot';
 import { closest } from '../../../model/closest.ts';
+import { namesRegistry } from '../../../model/image-name.ts';
 import { parseAddress } from '../../../model/networks.ts';
 import { checkVariable, NO_PORT, routesVariable } from '../../../model/service-variables.ts';
+import type { SwarmSettings } from '../../../model/swarm.ts';
 import type { Problem } from './problems.ts';
 import { boolean, integer, isMapping, mapping, mappingAt, port, scalar, text, texts } from './values.ts';
 
@@ -36,9 +38,43 @@ const variables = v.pipe(
   v.record(v.string(), text),
 );
 
+/** Without a host, the name would be one on Docker Hub. */
+const repository = scalar(
+  'must be a repository without a tag, such as registry.example.com/team/shop',
+  (given) => {
+    const value = given.trim();
+    return /^[\w.-]+(:\d+)?(\/[a-z0-9][a-z0-9._-]*)+$/.test(value) && namesRegistry(value)
+      ? value
+      : undefined;
+  },
+);
+
+const swarmKeys = mapping(
+  {
+    hosts: v.pipe(
+      v.custom(isMapping, 'must be a mapping of host names to addresses'),
+      v.record(v.string(), engineHost),
+    ),
+    registry: repository,
+    encrypted: boolean,
+    mtu: integer(576, 9_216),
+  },
+  true,
+);
+
+const swarm = v.lazy((value) =>
+  isMapping(value)
+    ? swarmKeys
+    : v.pipe(
+        boolean,
+        v.transform((isOn): SwarmSettings | undefined => (isOn ? {} : undefined)),
+      ),
+);
+
 export const clusterExtension = mapping(
   {
     host: engineHost,
+    swarm,
     https: boolean,
     http: port,
     'https-port': port,

@@ -1,0 +1,52 @@
+/** The hosts of a Swarm as `ps` reports them. */
+import { excludedHosts } from '../../engine/swarm/placement.ts';
+import type { SwarmEngine } from '../../engine/swarm/swarm-engine.ts';
+import { type FoundContainer, liveBalancers } from '../../model/container.ts';
+import type { SwarmHost } from '../../model/swarm.ts';
+import { linkProblem } from './links.ts';
+import { versionProblems } from './versions.ts';
+
+export interface SwarmHostLine extends Pick<SwarmHost, 'name' | 'address' | 'engineVersion'> {
+  /** A `new` host has joined the Swarm since the last deploy. */
+  readonly state: SwarmHost['state'] | 'new' | 'drained';
+  /** It is the manager with the cluster's volumes and releases. */
+  readonly isManager: boolean;
+  readonly problems: readonly string[];
+}
+
+export async function readHostLines(
+  engine: SwarmEngine,
+  containers: readonly FoundContainer[],
+): Promise<SwarmHostLine[]> {
+  const [{ hosts, services }, { encrypted = false }] = await Promise.all([engine.state(), engine.settings()]);
+  const excluded = services.flatMap(({ Spec }) => excludedHosts(Spec));
+  const balancerOn = (host: SwarmHost | undefined) =>
+    liveBalancers(containers).find((each) => each.host === host?.name);
+  const hasRelay = balancerOn(hosts.find(({ id }) => id === engine.managerId)) !== undefined;
+  const findProblem = async (host: SwarmHost) => {
+    if (host.state === 'down') return 'it is down, or cannot reach the manager on TCP port 2377';
+    if (host.state === 'unavailable')
+      return `run \`docker node update --availability active ${host.name}\` to use it`;
+    if (!host.isMember) return 'run `rollcall deploy` to use it';
+    const balancer = balancerOn(host);
+    if (!balancer) return 'its balancer is not running; if it has missed a deploy, run `rollcall deploy`';
+    const link = hasRelay ? await linkProblem(engine, balancer, encrypted) : undefined;
+    const hasMissedDeploy = excluded.includes(host.id) && !host.isDrained;
+    return link ?? (hasMissedDeploy ? 'it has missed a deploy; run `rollcall deploy` to use it again' : []);
+  };
+  return await Promise.all(
+    hosts.map(async (host) => ({
+      name: host.name,
+      address: host.address,
+      engineVersion: host.engineVersion,
+      state: shownState(host),
+      isManager: host.id === engine.managerId,
+      problems: [await findProblem(host), versionProblems(host, encrypted)].flat(),
+    })),
+  );
+}
+
+function shownState({ state, isMember, isDrained }: SwarmHost): SwarmHostLine['state'] {
+  if (state !== 'ready') return state;
+  return !isMember ? 'new' : isDrained ? 'drained' : state;
+}

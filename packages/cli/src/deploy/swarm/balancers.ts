@@ -1,0 +1,141 @@
+/** Runs a balancer on every host, behind port holders that stay while it is replaced. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { linkProblem } from '../../cluster/swarm/links.ts';
+import { portHolderOptions } from '../../engine/balancer-ports.ts';
+import type { SwarmState } from '../../engine/swarm/api.ts';
+import type { ServiceSpec } from '../../engine/swarm/objects.ts';
+import { withPlacement } from '../../engine/swarm/placement.ts';
+import { holderTemplate, hostPorts as publishedPorts } from '../../engine/swarm/task-template.ts';
+import { labelOf } from '../../engine/swarm/tasks.ts';
+import { type DesiredContainer, type HostPort, liveBalancers } from '../../model/container.ts';
+import { CliError } from '../../model/errors.ts';
+import { addressOf, hostPorts, PORT_LABEL, portHolders } from '../../model/port-holders.ts';
+import type { NodeImage } from '../orchestrator.ts';
+import { readyNow, untilReady } from '../readiness/wait.ts';
+import { all } from '../reconcile/all.ts';
+import type { SwarmContext } from './context.ts';
+import { BALANCERS, balancerService, findService, isUpToDate, serviceBase } from './services.ts';
+import { updateServices } from './update.ts';
+import { removeServices, untilConverged } from './wait.ts';
+
+/** The hosts learn each other's containers by gossip, so a new one may be unreachable at first. */
+const LINK_ATTEMPTS = 3;
+const LINK_PAUSE_MS = 1_000;
+
+/** @returns whether the balancers had to change */
+export async function applyBalancers(desired: NodeImage, context: SwarmContext): Promise<boolean> {
+  const before = await context.engine.state();
+  const current = findService(before, context.name, BALANCERS);
+  const isChanged = !isUpToDate(current, desired);
+  const spec = isChanged || !current ? await balancerService(desired, before, context) : current.Spec;
+  const balancer = { ...desired, node: BALANCERS, role: 'balancer' } as const;
+  const ports = desired.spec.published ? hostPorts(desired.spec.published) : [];
+  const [clientPorts, statsPort] = [ports.slice(0, -1), ports.at(-1)];
+  await openPorts(clientPorts, balancer, spec, before, context);
+  if (statsPort) await openStatsPort(statsPort, balancer, context);
+  try {
+    if (isChanged) await replaceBalancers(spec, before, context);
+    else await untilConverged([spec], before, context);
+  } finally {
+    if (!context.signal.aborted) await closeUnusedPorts(context);
+  }
+  return isChanged;
+}
+
+/** Waits until the new balancers have every node in rotation that the old ones had. */
+export async function replaceBalancers(
+  spec: ServiceSpec,
+  before: SwarmState,
+  context: SwarmContext,
+): Promise<void> {
+  const nodes = (await context.read()).containers.filter(({ role }) => role === 'backend');
+  const serving = (await readyNow(nodes, context)).map(({ node }) => node);
+  await updateServices([spec], before, context, async () => {
+    await untilConverged([spec], before, context);
+    await untilBalancersReady(serving, context);
+  });
+}
+
+/**
+ * @param serving the nodes that every balancer must have in rotation
+ * @throws CliError also `HOST_UNREACHABLE`
+ */
+export async function untilBalancersReady(serving: readonly string[], context: SwarmContext): Promise<void> {
+  await requireLinks(context);
+  const balancers = liveBalancers((await context.read()).containers).map(({ node }) => node);
+  await untilReady([...balancers, ...serving], context);
+}
+
+/** @throws CliError `HOST_UNREACHABLE` if the overlay network does not carry the traffic of a host */
+export async function requireLinks({ engine, read, signal }: SwarmContext): Promise<void> {
+  const { encrypted = false } = await engine.settings();
+  for (let attempt = 1; ; attempt += 1) {
+    const problems = await all(liveBalancers((await read()).containers), async (balancer) => {
+      const problem = await linkProblem(engine, balancer, encrypted);
+      return problem === undefined ? [] : [{ host: balancer.host, problem }];
+    });
+    const failing = problems.flat();
+    if (failing.length === 0) return;
+    if (attempt === LINK_ATTEMPTS) {
+      const names = failing.map(({ host }) => host).join(', ');
+      throw new CliError('HOST_UNREACHABLE', `the network between the manager and ${names} does not work`, {
+        advice: failing.map(({ host, problem }) => `${host}: ${problem}.`),
+      });
+    }
+    await sleep(LINK_PAUSE_MS, undefined, { signal });
+  }
+}
+
+/** A holder keeps its image, because replacing it would close its port. */
+async function openPorts(
+  ports: readonly HostPort[],
+  balancer: DesiredContainer,
+  { TaskTemplate }: ServiceSpec,
+  before: SwarmState,
+  context: SwarmContext,
+): Promise<void> {
+  const { name, engine } = context;
+  const holders = await all(ports, async (port) => {
+    const service = `${BALANCERS}_${port.port}`;
+    const current = findService(before, name, service);
+    if (current) return current.Spec;
+    const options = portHolderOptions(name, port, (await engine.defaultsFor(balancer)).log);
+    const base = serviceBase(name, service, publishedPorts(options.HostConfig.PortBindings));
+    const template = holderTemplate(options, TaskTemplate.ContainerSpec.Image);
+    const spec = withPlacement({ ...base, TaskTemplate: template, Mode: { Global: {} } }, name, []);
+    await engine.api.createService(spec);
+    return spec;
+  });
+  await untilConverged(holders, before, context).catch(async (error: unknown) => {
+    if (error instanceof CliError) await closeUnusedPorts(context);
+    throw error;
+  });
+}
+
+/** Swarm publishes a port on all addresses, so the dashboard's holder is an ordinary container on the manager. */
+async function openStatsPort(
+  port: HostPort,
+  balancer: DesiredContainer,
+  context: SwarmContext,
+): Promise<void> {
+  const { name, engine } = context;
+  const holders = portHolders(name, (await context.read()).all);
+  if (holders.some((each) => addressOf(each) === addressOf(port) && each.state === 'running')) return;
+  await all(holders, ({ id }) => engine.remove(id));
+  await engine.start(await engine.createPortHolder(name, port, balancer));
+}
+
+async function closeUnusedPorts(context: SwarmContext): Promise<void> {
+  const [{ services }, { containers }] = await Promise.all([context.engine.state(), context.read()]);
+  const used = containers.flatMap(({ spec }) =>
+    spec?.published ? hostPorts(spec.published).map(addressOf) : [],
+  );
+  const unused = services.filter(({ Spec }) => {
+    const address = labelOf(Spec.TaskTemplate, PORT_LABEL);
+    return address !== undefined && !used.includes(address);
+  });
+  await removeServices(
+    unused.map(({ Spec }) => Spec.Name),
+    context,
+  );
+}

@@ -1,0 +1,80 @@
+/** Creates, cleans up and removes what a cluster has in its Swarm besides nodes. */
+import { versionProblems } from '../../cluster/swarm/versions.ts';
+import { SETTINGS_KEY } from '../../engine/swarm/swarm-engine.ts';
+import { presentTasks } from '../../engine/swarm/tasks.ts';
+import { CliError } from '../../model/errors.ts';
+import { drainedLabel, isActive, memberLabel, type SwarmSettings } from '../../model/swarm.ts';
+import type { SwarmContext } from './context.ts';
+import { PERMANENT_KEYS } from './keys.ts';
+import { removeServices } from './wait.ts';
+
+/** @throws CliError `SWARM_UNFIT` */
+export async function configureSwarm(
+  settings: SwarmSettings,
+  { name, engine, progress }: SwarmContext,
+): Promise<void> {
+  const [network, stored, hosts] = await Promise.all([
+    engine.network(name),
+    engine.settings(),
+    engine.api.hosts(),
+  ]);
+  const changed = (['encrypted', 'mtu'] as const).find((key) => (settings[key] || 0) !== (stored[key] || 0));
+  if (network && changed) {
+    throw new CliError(
+      'SWARM_UNFIT',
+      `x-rollcall.swarm.${changed} cannot change while the cluster's network exists`,
+      {
+        advice: 'Run `rollcall down`, which keeps the volumes and certificates, and then deploy again.',
+      },
+    );
+  }
+  const manager = hosts.find(({ id }) => id === engine.managerId);
+  if (manager?.state !== 'ready') {
+    throw new CliError(
+      'SWARM_UNFIT',
+      `the manager ${manager?.name} accepts no tasks, but it needs a balancer`,
+      {
+        advice: `Run \`docker node update --availability active ${manager?.name}\`.`,
+      },
+    );
+  }
+  for (const host of hosts) {
+    if (host.state === 'down' && host.isMember)
+      progress.warn(`the host ${host.name} is down, and misses this deploy.`);
+    for (const problem of versionProblems(host, settings.encrypted === true))
+      progress.warn(`${host.name}: ${problem}.`);
+  }
+  await engine.store.write(SETTINGS_KEY, Buffer.from(JSON.stringify(settings)));
+  if (!network) await engine.api.createNetwork(engine.managerId, settings);
+}
+
+/** Removes the images and secrets that no service needs. Swarm's own rollback needs those of the previous spec. */
+export async function pruneSwarm({ engine, images }: SwarmContext): Promise<void> {
+  const state = await engine.state();
+  const specs = state.services.flatMap(({ Spec, PreviousSpec }) => [Spec, PreviousSpec ?? Spec]);
+  const used = [...specs.map((each) => each.TaskTemplate), ...presentTasks(state).map((each) => each.Spec)];
+  const secrets = used.flatMap(({ ContainerSpec }) => ContainerSpec.Secrets ?? []);
+  await engine.store.removeAllExcept([...PERMANENT_KEYS, ...secrets.map((each) => engine.store.keyOf(each))]);
+  await images.prune(
+    used.map(({ ContainerSpec }) => ContainerSpec.Image),
+    state.hosts.filter(isActive),
+  );
+}
+
+/** Balancers stop first, so that requests in flight complete while the nodes still respond. */
+export async function removeFromSwarm(context: SwarmContext): Promise<void> {
+  const { name, engine, images } = context;
+  const { services, hosts } = await engine.state();
+  for (const isGlobal of [true, false]) {
+    const group = services.filter(({ Spec }) => (Spec.Mode.Global !== undefined) === isGlobal);
+    await removeServices(
+      group.map(({ Spec }) => Spec.Name),
+      context,
+    );
+  }
+  await images.prune([], hosts.filter(isActive));
+  for (const host of hosts) {
+    if (host.isDrained) await engine.api.labelHost(host, drainedLabel(name), false);
+    if (host.isMember) await engine.api.labelHost(host, memberLabel(name), false);
+  }
+}

@@ -1,0 +1,57 @@
+import { isIPv6 } from 'node:net';
+import { connectTo } from '../../engine/connect.ts';
+import type { Engine } from '../../engine/engine.ts';
+import { swarmIdentity } from '../../engine/swarm/connect.ts';
+import type { SwarmEngine } from '../../engine/swarm/swarm-engine.ts';
+import { CliError } from '../../model/errors.ts';
+import type { SwarmHost, SwarmSettings } from '../../model/swarm.ts';
+
+/** The address of a host's engine. By default, it is reached like the manager, at the address that Swarm knows. */
+export function engineAddress(
+  { name, address }: Pick<SwarmHost, 'name' | 'address'>,
+  { hosts = {} }: SwarmSettings,
+  manager: string,
+): string {
+  const given = Object.entries(hosts).find(([key]) => key.toLowerCase() === name.toLowerCase())?.[1];
+  const [, user = '', port = ''] = /^ssh:\/\/([^/]*@)?[^/]*?(:\d+)?(?:\/|$)/.exec(manager) ?? [];
+  return given || `ssh://${user}${isIPv6(address) ? `[${address}]` : address}${port}`;
+}
+
+/** Direct connections to the hosts, for what Swarm does not carry: images and terminals. */
+export class HostEngines {
+  readonly #manager: SwarmEngine;
+  readonly #engines = new Map<string, Promise<Engine>>();
+
+  constructor(manager: SwarmEngine) {
+    this.#manager = manager;
+  }
+
+  /**
+   * @param purpose completes "cannot connect to the host NAME"
+   * @throws CliError `HOST_UNREACHABLE`
+   */
+  async of(host: SwarmHost, purpose: string): Promise<Engine> {
+    if (host.id === this.#manager.managerId) return this.#manager;
+    const connecting = this.#engines.get(host.id) ?? this.#connect(host);
+    this.#engines.set(host.id, connecting);
+    return await connecting.catch((error: unknown) => {
+      if (!(error instanceof CliError)) throw error;
+      throw new CliError('HOST_UNREACHABLE', `cannot connect to the host ${host.name} ${purpose}`, {
+        advice: [
+          `The reason: ${error.message}.`,
+          ...error.advice,
+          `To use another address, set x-rollcall.swarm.hosts.${host.name} and run \`rollcall deploy\`.`,
+        ],
+        cause: error,
+      });
+    });
+  }
+
+  async #connect(host: SwarmHost): Promise<Engine> {
+    const address = engineAddress(host, await this.#manager.settings(), this.#manager.host);
+    const engine = await connectTo(address);
+    // A private address may belong to another machine in this machine's network.
+    if ((await swarmIdentity(engine)).id === host.id) return engine;
+    throw new CliError('HOST_UNREACHABLE', `the engine at ${address} is on another machine`);
+  }
+}

@@ -1,0 +1,164 @@
+/** Adds hosts to a cluster, drains them, and spreads the nodes over them. */
+import { isDeepStrictEqual } from 'node:util';
+import type { SwarmState } from '../../engine/swarm/api.ts';
+import type { Service, ServiceSpec } from '../../engine/swarm/objects.ts';
+import { excludedHosts, misplacedTasks } from '../../engine/swarm/placement.ts';
+import { didYouMean } from '../../model/closest.ts';
+import { CliError } from '../../model/errors.ts';
+import { drainedLabel, isActive, isShippedName, memberLabel, type SwarmHost } from '../../model/swarm.ts';
+import { readyNow } from '../readiness/wait.ts';
+import { all } from '../reconcile/all.ts';
+import { requireLinks, untilBalancersReady } from './balancers.ts';
+import type { SwarmContext } from './context.ts';
+import { convergenceOf } from './convergence.ts';
+import type { Delivery } from './image-delivery.ts';
+import { rollOut } from './roll-out.ts';
+import { nodeSpec, paced, placed } from './services.ts';
+import { untilConverged } from './wait.ts';
+
+export function newHosts(hosts: readonly SwarmHost[]): SwarmHost[] {
+  return hosts.filter(({ state, isMember }) => state === 'ready' && !isMember);
+}
+
+/**
+ * Gives every host the images that the services run, and then lets Swarm use the new hosts. Before that, a task there
+ * would fail for lack of its image.
+ *
+ * @throws CliError `HOST_UNREACHABLE`, `IMAGE_ABSENT`, `SWARM_UNFIT`
+ */
+export async function admitHosts(context: SwarmContext): Promise<void> {
+  const { name, engine, images, progress } = context;
+  const before = await engine.state();
+  const added = newHosts(before.hosts);
+  requireSameArchitecture(
+    added,
+    before.hosts.find(({ id }) => id === engine.managerId),
+  );
+  await images.deliver(
+    await deliveries(before, context),
+    before.hosts.filter(({ state }) => state === 'ready'),
+  );
+  if (added.length === 0) return await requireLinks(context);
+  const global = before.services.map(({ Spec }) => Spec).filter(({ Mode }) => Mode.Global);
+  const nodes = context.containers.filter(({ role }) => role === 'backend');
+  const serving = (await readyNow(nodes, context)).map(({ node }) => node);
+  for (const host of added) await engine.api.labelHost(host, memberLabel(name), true);
+  try {
+    await untilConverged(global, before, context);
+    await untilBalancersReady(serving, context);
+  } catch (error) {
+    // Otherwise its balancer would respond with errors, and Swarm would place nodes there.
+    if (error instanceof CliError)
+      for (const host of added) await engine.api.labelHost(host, memberLabel(name), false);
+    throw error;
+  }
+  progress.note(`added ${added.map((host) => host.name).join(', ')} to the cluster`);
+}
+
+/** An image that was pruned from the manager must not block the deploy that replaces it. */
+async function deliveries(
+  { services }: SwarmState,
+  { name: cluster, engine }: SwarmContext,
+): Promise<Delivery[]> {
+  const found = await all(services, async ({ Spec }) => {
+    const { Image: name } = Spec.TaskTemplate.ContainerSpec;
+    const isGone = isShippedName(name, cluster) && (await engine.imageId(name)) === undefined;
+    return isGone || Spec.Mode.GlobalJob ? [] : [{ name, title: `the image of ${Spec.Name}` }];
+  });
+  return found.flat();
+}
+
+function requireSameArchitecture(hosts: readonly SwarmHost[], manager: SwarmHost | undefined): void {
+  const other = hosts.find(({ architecture }) => architecture !== manager?.architecture);
+  if (!other) return;
+  const problem = `the host ${other.name} is ${other.architecture}, but the images are built for ${manager?.architecture}`;
+  throw new CliError('SWARM_UNFIT', problem, {
+    advice: `To leave it out, run \`docker node update --availability pause ${other.name}\`.`,
+  });
+}
+
+/**
+ * Moves the nodes of a host to the others, or lets it have nodes again. Its balancer keeps running.
+ *
+ * @throws CliError `HOST_UNKNOWN`, `USAGE`
+ */
+export async function setHostDrained(name: string, isDrained: boolean, context: SwarmContext): Promise<void> {
+  const { engine, images } = context;
+  const state = await engine.state();
+  const host = findHost(name, state.hosts);
+  const others = state.hosts.filter((each) => each !== host && isActive(each) && !each.isDrained);
+  const stranded = appServices(state).find(({ Spec }) =>
+    others.every(({ id }) => excludedHosts(Spec).includes(id)),
+  );
+  if (isDrained && stranded) {
+    throw new CliError('USAGE', `no other host can run the nodes of ${nodeSpec(stranded.Spec)?.service}`, {
+      advice: 'See the hosts in `rollcall ps`.',
+    });
+  }
+  if (!isDrained && host.state === 'ready') await images.deliver(await deliveries(state, context), [host]);
+  // This comes first, because Swarm stops the misplaced tasks of a host whenever its labels change.
+  if (host.isDrained !== isDrained) await engine.api.labelHost(host, drainedLabel(context.name), isDrained);
+  await spreadNodes(context);
+}
+
+/** A host that has left and joined again is listed twice. */
+function findHost(name: string, hosts: readonly SwarmHost[]): SwarmHost {
+  const members = hosts.filter(({ isMember }) => isMember);
+  const named = members.filter((host) => host.name.toLowerCase() === name.toLowerCase());
+  const found = named.find(({ state }) => state !== 'down') ?? named[0];
+  if (found) return found;
+  const names = members.map((host) => host.name);
+  throw new CliError('HOST_UNKNOWN', `the cluster has no host "${name}"${didYouMean(name, names)}`, {
+    advice: `Hosts: ${names.join(', ')}.`,
+  });
+}
+
+/**
+ * Applies the hosts' states to the services, and evens out their nodes, which Swarm never does by itself. It adds tasks
+ * on the emptiest hosts and removes them from the fullest, so scaling up and down again moves only those that must move.
+ */
+export async function spreadNodes(given: SwarmContext): Promise<void> {
+  const context = { ...given, watchMs: 0 };
+  const { engine } = context;
+  const state = await engine.state();
+  const moved = appServices(state).flatMap((service) => {
+    const spec = placed(service.Spec, service, state, context);
+    const isSame = isDeepStrictEqual(excludedHosts(spec), excludedHosts(service.Spec));
+    // An interrupted drain has left tasks on an excluded host.
+    const isLeft = convergenceOf(spec, state).stale.some(({ NodeID = '' }) =>
+      excludedHosts(spec).includes(NodeID),
+    );
+    return isSame && !isLeft ? [] : [paced(spec, {}, 0)];
+  });
+  await rollOut(moved, state, context);
+
+  const now = await engine.state();
+  const uneven = appServices(now).flatMap(({ Spec }) => {
+    const extra = extraTasks(Spec, now);
+    const Replicas = (Spec.Mode.Replicated?.Replicas ?? 0) + extra;
+    return extra > 0 ? [{ regular: Spec, enlarged: { ...Spec, Mode: { Replicated: { Replicas } } } }] : [];
+  });
+  if (uneven.length === 0) return;
+  await rollOut(
+    uneven.map(({ enlarged }) => enlarged),
+    now,
+    context,
+  );
+  await rollOut(
+    uneven.map(({ regular }) => regular),
+    await engine.state(),
+    context,
+  );
+}
+
+function extraTasks(spec: ServiceSpec, state: SwarmState): number {
+  const { fresh, isDone } = convergenceOf(spec, state);
+  // Such a service must never have more nodes than it specifies.
+  if (!isDone || nodeSpec(spec)?.extras?.updateOrder === 'stop-first') return 0;
+  const eligible = state.hosts.filter((host) => isActive(host) && !excludedHosts(spec).includes(host.id));
+  return misplacedTasks(eligible.map(({ id }) => fresh.filter(({ NodeID }) => NodeID === id).length));
+}
+
+function appServices({ services }: SwarmState): Service[] {
+  return services.filter(({ Spec }) => Spec.Mode.Replicated);
+}

@@ -1,0 +1,153 @@
+import type { SwarmEngine } from '../../engine/swarm/swarm-engine.ts';
+import { isWrapped, parseWrapLabel } from '../../engine/wrap-label.ts';
+import { type ImageHost, otherEngine } from '../../images/obtain.ts';
+import { replicateImage } from '../../images/ship/replicate.ts';
+import { CliError } from '../../model/errors.ts';
+import { repositoryName } from '../../model/image-name.ts';
+import { shortImage } from '../../model/release-name.ts';
+import { CONTROL_LABEL, isShippedName, type SwarmHost, shippedName } from '../../model/swarm.ts';
+import type { NodeImage } from '../orchestrator.ts';
+import { all } from '../reconcile/all.ts';
+import type { HostEngines } from './host-engines.ts';
+import { pullOnHosts } from './pull-job.ts';
+
+/** An image by the name that the hosts know it by. */
+export interface Delivery {
+  readonly name: string;
+  /** Names it in messages. */
+  readonly title: string;
+}
+
+/** Brings images from the manager to the other hosts, through a registry or over SSH. */
+export class ImageDelivery {
+  readonly #engine: SwarmEngine;
+  readonly #hosts: HostEngines;
+  readonly #session: ImageHost;
+  /** By image ID. */
+  readonly #names = new Map<string, Promise<string>>();
+  /** The images that this command has found on each host, as `HOST NAME`. */
+  readonly #present = new Set<string>();
+
+  constructor(engine: SwarmEngine, hosts: HostEngines, session: ImageHost) {
+    this.#engine = engine;
+    this.#hosts = hosts;
+    this.#session = session;
+  }
+
+  /**
+   * Tags or pushes an image of the manager.
+   *
+   * @throws CliError `IMAGE_ABSENT`, `IMAGE_UNFIT`
+   */
+  async publish(image: NodeImage): Promise<Delivery> {
+    const naming = this.#names.get(image.imageId) ?? this.#name(image);
+    this.#names.set(image.imageId, naming);
+    return { name: await naming, title: `the image of ${image.spec.service ?? 'the balancers'}` };
+  }
+
+  /** @throws CliError `HOST_UNREACHABLE`, `IMAGE_ABSENT` */
+  async deliver(images: readonly Delivery[], hosts: readonly SwarmHost[]): Promise<void> {
+    for (const image of images) {
+      const lacking = hosts.filter(({ id }) => !this.#present.has(`${id} ${image.name}`));
+      if (lacking.length === 0) continue;
+      if (this.#isShipped(image.name)) await all(lacking, (host) => this.#ship(image, host));
+      else await pullOnHosts(image.name, lacking, this.#engine, this.#session);
+      for (const { id } of lacking) this.#present.add(`${id} ${image.name}`);
+    }
+  }
+
+  /** Whether a host is known to have an image, or can pull it. */
+  isAvailable(name: string, { id }: SwarmHost): boolean {
+    return !this.#isShipped(name) || id === this.#engine.managerId || this.#present.has(`${id} ${name}`);
+  }
+
+  /** Removes the shipped images that are no longer needed. A host that fails keeps them until the next time. */
+  async prune(needed: readonly string[], hosts: readonly SwarmHost[]): Promise<void> {
+    const isUnneeded = (name: string) => this.#isShipped(name) && !needed.includes(name);
+    const unneededOn = async (engine: Pick<SwarmEngine, 'images'>) =>
+      (await engine.images()).flatMap(({ names }) => names.filter(isUnneeded));
+    // The manager has every image that was shipped, so this saves the connections if there is nothing to do.
+    if ((await unneededOn(this.#engine)).length === 0) return;
+    await all(hosts, async (host) => {
+      try {
+        const engine = await this.#hosts.of(host, 'to remove old images');
+        for (const name of await unneededOn(engine)) await engine.removeUnusedImage(name);
+      } catch (error) {
+        if (!(error instanceof CliError)) throw error;
+        this.#session.progress.warn(error.message);
+      }
+    });
+  }
+
+  #isShipped(name: string): boolean {
+    return isShippedName(name, this.#engine.api.cluster);
+  }
+
+  async #name({ imageId, spec }: NodeImage): Promise<string> {
+    const engine = this.#engine;
+    const [content, { registry }] = await Promise.all([engine.imageContent(imageId), engine.settings()]);
+    const title = shortImage(spec.image);
+    if (!content) {
+      throw new CliError('IMAGE_ABSENT', `the image "${title}" was removed from the manager`, {
+        advice: 'Run `rollcall upgrade`.',
+      });
+    }
+    if (!(await this.#hasControlPort(imageId))) {
+      throw new CliError(
+        'IMAGE_UNFIT',
+        `the Rollcall runtime of the image "${title}" is too old for a Swarm`,
+        {
+          advice:
+            "Replace Rollcall's images on the manager with current ones, and rebuild those that are based on them.",
+        },
+      );
+    }
+    const name = registry
+      ? `${registry}:${content.digest.slice(0, 12)}`
+      : shippedName(engine.api.cluster, content.digest);
+    await engine.tagImage(imageId, name);
+    return registry ? await this.#push(name) : name;
+  }
+
+  async #hasControlPort(imageId: string): Promise<boolean> {
+    const labels = (await this.#engine.finishedImage(imageId))?.config.Labels;
+    if (labels?.[CONTROL_LABEL] !== undefined) return true;
+    // A wrapped image has the labels of its original. Its runtime may be gone, or may have been copied in by hand.
+    const runtimeId = (await isWrapped(this.#engine, imageId, labels)) && parseWrapLabel(labels)?.runtimeId;
+    const runtime = runtimeId ? await this.#engine.finishedImage(runtimeId) : undefined;
+    return runtime ? runtime.config.Labels?.[CONTROL_LABEL] !== undefined : !labels?.['rollcall.inputs'];
+  }
+
+  /** @returns the reference by digest, which cannot change between two hosts' pulls */
+  async #push(name: string): Promise<string> {
+    const engine = this.#engine;
+    this.#session.progress.waiting(`the push of ${name}`);
+    try {
+      await engine.pushImage(name);
+      const { RepoDigests } = await engine.api.call<{ RepoDigests: string[] }>(
+        `inspect ${name}`,
+        `GET /images/${name}/json`,
+      );
+      this.#session.progress.note(`pushed ${name}`);
+      return RepoDigests.find((each) => repositoryName(each) === repositoryName(name)) ?? name;
+    } finally {
+      await engine.removeUnusedImage(name);
+    }
+  }
+
+  async #ship({ name, title }: Delivery, host: SwarmHost): Promise<void> {
+    const to = await this.#hosts.of(host, `to send it ${title}`);
+    if ((await to.imageId(name)) !== undefined) return;
+    const manager = this.#engine;
+    const local = await otherEngine(manager, this.#session);
+    await replicateImage(
+      { manager, local, to, name, title: `${title} on ${host.name}` },
+      this.#session,
+    ).catch((error: unknown) => {
+      // A worker that fails must not look like the loss of the manager, after which nothing is rolled back.
+      if (!(error instanceof CliError && error.code === 'ENGINE_ABSENT')) throw error;
+      const problem = `the host ${host.name} lacks ${title}, because ${error.message}`;
+      throw new CliError('HOST_UNREACHABLE', problem, { advice: error.advice, cause: error });
+    });
+  }
+}

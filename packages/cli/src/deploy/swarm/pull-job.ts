@@ -1,0 +1,62 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { SwarmEngine } from '../../engine/swarm/swarm-engine.ts';
+import { hasFailed } from '../../engine/swarm/tasks.ts';
+import type { ImageHost } from '../../images/obtain.ts';
+import { CliError } from '../../model/errors.ts';
+import { CLUSTER_LABEL } from '../../model/labels.ts';
+import { type SwarmHost, swarmServiceName } from '../../model/swarm.ts';
+
+const POLL_MS = 200;
+
+/**
+ * Makes hosts pull an image, through a job that does nothing else.
+ *
+ * @throws CliError `IMAGE_ABSENT` with the host that could not
+ */
+export async function pullOnHosts(
+  image: string,
+  hosts: readonly SwarmHost[],
+  engine: SwarmEngine,
+  { progress, signal }: ImageHost,
+): Promise<void> {
+  const { api } = engine;
+  const Name = swarmServiceName(api.cluster, 'ha_pull');
+  const Labels = { [CLUSTER_LABEL]: api.cluster };
+  const ContainerSpec = {
+    Image: image,
+    Labels,
+    Command: ['/opt/rollcall/bin/true'],
+    Healthcheck: { Test: ['NONE'] },
+  };
+  // An interrupted command may have left it.
+  await api.removeService(Name);
+  await api.createService({
+    Name,
+    Labels,
+    TaskTemplate: { ContainerSpec, RestartPolicy: { Condition: 'none' } },
+    Mode: { GlobalJob: {} },
+  });
+  try {
+    for (;;) {
+      const state = await engine.state();
+      const job = state.services.find(({ Spec }) => Spec.Name === Name);
+      const pending = hosts.filter(({ id, name }) => {
+        const task = state.tasks.find(({ ServiceID, NodeID }) => ServiceID === job?.ID && NodeID === id);
+        if (task && hasFailed(task)) throw cannotPull(name, image, task.Status.Err);
+        const isReady = state.hosts.some((each) => each.id === id && each.state === 'ready');
+        return isReady && task?.Status.State !== 'complete';
+      });
+      if (pending.length === 0) return progress.end();
+      progress.waiting(`${pending.map(({ name }) => name).join(', ')} to pull ${image}`);
+      await sleep(POLL_MS, undefined, signal && { signal });
+    }
+  } finally {
+    await api.removeService(Name);
+  }
+}
+
+function cannotPull(host: string, image: string, reason = 'no reason was given'): CliError {
+  return new CliError('IMAGE_ABSENT', `the host ${host} cannot get the image "${image}": ${reason}`, {
+    advice: 'Check that it can reach the registry, and run `docker login` on this machine.',
+  });
+}

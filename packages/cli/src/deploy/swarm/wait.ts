@@ -1,0 +1,106 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { stopSeconds } from '../../engine/create-options.ts';
+import type { SwarmState } from '../../engine/swarm/api.ts';
+import type { ServiceSpec, Task } from '../../engine/swarm/objects.ts';
+import {
+  asContainer,
+  labelOf,
+  nodeName,
+  PREFIX_LABEL,
+  presentTasks,
+  stateOf,
+  taskStatus,
+} from '../../engine/swarm/tasks.ts';
+import { CliError } from '../../model/errors.ts';
+import { clusterContainers } from '../../model/labels.ts';
+import { logExcerpt } from '../readiness/log-excerpt.ts';
+import type { SwarmContext } from './context.ts';
+import { convergenceOf } from './convergence.ts';
+import { nodeSpec } from './services.ts';
+
+const POLL_MS = 200;
+
+/**
+ * Waits until Swarm runs exactly the tasks of these specs.
+ *
+ * @param before the state before the change, whose failed tasks do not count
+ * @param check is called in each round with the running tasks that match their spec
+ * @throws CliError `NODE_DOWN`, `NOT_READY`, `PORT_TAKEN`
+ */
+export async function untilConverged(
+  specs: readonly ServiceSpec[],
+  before: SwarmState,
+  context: SwarmContext,
+  check?: (tasks: readonly Task[]) => Promise<void>,
+): Promise<void> {
+  const { engine, progress, signal, readyTimeoutMs, watchMs } = context;
+  const known = new Set(before.tasks.filter((task) => stateOf(task) === 'exited').map(({ ID }) => ID));
+  const stopMs = Math.max(0, ...specs.map((spec) => stopSeconds(nodeSpec(spec)?.env ?? {}) * 1000));
+  let last = { summary: '', at: performance.now() };
+  for (;;) {
+    const state = await engine.state();
+    const all = specs.map((spec) => ({ spec, ...convergenceOf(spec, state) }));
+    const failed = all.flatMap((each) => each.failed).find(({ ID }) => !known.has(ID));
+    if (failed) throw await failure(failed, state, context);
+    const superseded = all.find(({ isSuperseded }) => isSuperseded);
+    if (superseded)
+      throw new CliError('NODE_DOWN', `another program has changed the service ${superseded.spec.Name}`);
+    const fresh = all.flatMap((each) => each.fresh);
+    await check?.(fresh.filter((task) => stateOf(task) === 'running'));
+    const pending = all.filter(({ isDone }) => !isDone);
+    if (pending.length === 0) return progress.end();
+
+    const stale = all.flatMap((each) => each.stale);
+    const summary = [...fresh, ...stale]
+      .map((task) => `${task.ID} ${task.Status.State}`)
+      .sort()
+      .join();
+    if (summary !== last.summary) last = { summary, at: performance.now() };
+    const names = pending.map(({ spec }) => spec.Name).join(', ');
+    const isStopping = stale.some(({ DesiredState }) => DesiredState !== 'running');
+    if (performance.now() - last.at > readyTimeoutMs + watchMs + (isStopping ? stopMs : 0)) {
+      const late = [...fresh.filter(({ Status }) => Status.State !== 'running'), ...stale];
+      throw new CliError('NOT_READY', `Swarm did not finish updating ${names}`, {
+        advice: late.map((task) => `${taskTitle(task, state)}: ${taskStatus(task)}`),
+      });
+    }
+    progress.waiting(`Swarm to update ${names}`);
+    await sleep(POLL_MS, undefined, { signal });
+  }
+}
+
+/** Removes services, and waits until their tasks have stopped. */
+export async function removeServices(
+  names: readonly string[],
+  { engine, progress, signal }: SwarmContext,
+): Promise<void> {
+  const before = await engine.state();
+  const services = before.services.filter(({ Spec }) => names.includes(Spec.Name));
+  const tasksIn = (state: SwarmState) =>
+    presentTasks(state).filter(({ ServiceID }) => services.some(({ ID }) => ID === ServiceID));
+  for (const { Spec } of services) await engine.api.removeService(Spec.Name);
+  while (services.length > 0 && tasksIn(await engine.state()).length > 0) {
+    progress.waiting(`${services.map(({ Spec }) => Spec.Name).join(', ')} to stop`);
+    await sleep(POLL_MS, undefined, { signal });
+  }
+  for (const task of tasksIn(before).filter(isNode)) progress.done(nodeName(task), 'stopped and removed');
+}
+
+const isNode = ({ Spec }: Task) => labelOf(Spec, PREFIX_LABEL) !== undefined;
+
+function taskTitle(task: Task, { hosts }: SwarmState): string {
+  const host = hosts.find(({ id }) => id === task.NodeID);
+  return `${isNode(task) ? nodeName(task) : 'a port holder'}${host ? ` on ${host.name}` : ''}`;
+}
+
+async function failure(task: Task, state: SwarmState, { name, engine }: SwarmContext): Promise<CliError> {
+  const message = `${taskTitle(task, state)} has failed: ${task.Status.Err}`;
+  if (/port is already allocated|address already in use/i.test(message)) {
+    return new CliError('PORT_TAKEN', message, {
+      advice: 'Free the port on that host, or set another under x-rollcall.',
+    });
+  }
+  const [container] = clusterContainers(name, [asContainer(name, task, state)]);
+  const hasLog = container && task.Status.State === 'failed';
+  return new CliError('NODE_DOWN', message, { advice: hasLog ? await logExcerpt(container, engine) : [] });
+}

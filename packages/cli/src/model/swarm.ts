@@ -1,0 +1,84 @@
+/** A cluster on a Docker Swarm. See docs/internals/swarm.md. */
+import * as v from 'valibot';
+import type { Spec } from './container.ts';
+import { releaseName } from './release-name.ts';
+
+/** The label of a cluster's overlay network. Its value is the ID of the manager that has the cluster's data. */
+export const MANAGER_LABEL = 'rollcall.manager';
+/** Images with a control port have this label. */
+export const CONTROL_LABEL = 'rollcall.control';
+
+/** What `x-rollcall.swarm` specifies. */
+export const swarmSettings = v.object({
+  /** Maps host names to the addresses of their engines. */
+  hosts: v.optional(v.record(v.string(), v.string())),
+  /** The repository through which images reach the hosts. */
+  registry: v.optional(v.string()),
+  encrypted: v.optional(v.boolean()),
+  /** The MTU of the link between the hosts. */
+  mtu: v.optional(v.number()),
+});
+
+export type SwarmSettings = v.InferOutput<typeof swarmSettings>;
+
+/** A machine of the Swarm. Docker calls it a node. */
+export interface SwarmHost {
+  readonly id: string;
+  readonly name: string;
+  readonly address: string;
+  readonly engineVersion: string;
+  /** As `uname -m` prints it. */
+  readonly architecture: string;
+  /** `unavailable` means that it was paused or drained with `docker node update`. */
+  readonly state: 'ready' | 'down' | 'unavailable';
+  /** A deploy has given it the cluster's images, so it runs a balancer. */
+  readonly isMember: boolean;
+  /** `rollcall drain --host` has moved its nodes away. */
+  readonly isDrained: boolean;
+}
+
+export const memberLabel = (cluster: string) => `rollcall.member.${cluster}`;
+export const drainedLabel = (cluster: string) => `rollcall.drained.${cluster}`;
+
+/** Whether a host should be running a balancer now. */
+export function isActive({ state, isMember }: SwarmHost): boolean {
+  return isMember && state === 'ready';
+}
+
+/** The name of a Swarm service, which cannot contain a dot. */
+export function swarmServiceName(cluster: string, service: string): string {
+  return `${cluster}_${service}`.replaceAll('.', '-');
+}
+
+/**
+ * A task pulls its image before it uses a local one, so a name on Docker Hub would win over a shipped image. No registry
+ * listens at this address, and only root could start one.
+ */
+const NO_REGISTRY = '127.0.0.1:1';
+
+/** The name of an image that was shipped to the hosts. */
+export function shippedName(cluster: string, digest: string): string {
+  return `${NO_REGISTRY}/${releaseName(cluster, digest)}`;
+}
+
+export function isShippedName(name: string, cluster: string): boolean {
+  return name.startsWith(shippedName(cluster, ''));
+}
+
+/**
+ * Why the nodes of a service run as containers on the manager instead of as tasks; undefined if they are spread.
+ *
+ * @param imageVolumes the paths of its image's VOLUME instructions
+ */
+export function whyPinned(spec: Spec, imageVolumes: readonly string[]): string | undefined {
+  const { volumes = {}, networks = [], tmpfs = {}, extras = {} } = spec;
+  const [volume] = [...Object.keys(volumes), ...imageVolumes.filter((path) => !(path in tmpfs))];
+  if (volume !== undefined) return `it has a volume at ${volume}`;
+  if (networks.length > 0) return `it uses the network ${networks[0]}`;
+  if (extras.privileged) return 'Swarm does not support privileged';
+  if (extras.securityOptions?.length) return 'Swarm does not support security_opt';
+  const option = Object.values(tmpfs)
+    .flatMap((options) => options.split(','))
+    .find((each) => !/^(size=\d+[kmg]?|mode=[0-7]+|rw|noexec|nosuid|nodev|)$/i.test(each));
+  return option && `Swarm does not support the tmpfs option ${option}`;
+}

@@ -1,0 +1,241 @@
+/** An app grows from one server to three, and lives through their faults. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isHarmed, KINDS, type RequestRecord } from '@rollcall/churn';
+import { request, Stage, until } from '@rollcall/testkit';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { removeNamed } from './named.ts';
+import { hostImage } from './nested-engine.ts';
+import { certificateAt, FAILING_COMMAND, requestsDuring, respondingAt, SwarmApp } from './swarm-app.ts';
+import { joinSwarm, type Machine, SwarmMachines, untilHostIs } from './swarm-machines.ts';
+
+const ALL = ['one', 'three', 'two'];
+
+// The tests build on each other: each starts from the state that the previous one left.
+let stage: Stage;
+let machines: SwarmMachines;
+let one: Machine;
+let two: Machine;
+let three: Machine;
+let app: SwarmApp;
+
+beforeAll(async () => {
+  stage = await Stage.open('swarm-faults');
+  machines = await SwarmMachines.start(stage, ['one', 'two', 'three'], true);
+  [one, two, three] = machines.all as [Machine, Machine, Machine];
+  app = await SwarmApp.open(stage, machines);
+  await app.set({ NODES: '3' });
+});
+
+afterAll(async () => {
+  if (app) await removeNamed(stage.docker, app.name);
+  await stage?.close();
+});
+
+async function harmedBy(change: () => Promise<unknown>, entries = machines.all): Promise<RequestRecord[]> {
+  const requests = await requestsDuring(entries, change);
+  console.log(`${requests.filter(isHarmed).length} of ${requests.length} requests harmed`);
+  return requests.filter(isHarmed);
+}
+
+async function untilAllServe(): Promise<void> {
+  await until('every host to serve from every node', async () => {
+    const nodes = (await app.nodes('web')).map(({ node }) => node).sort();
+    expect(nodes).toHaveLength(3);
+    for (const machine of machines.all) expect(await respondingAt(machine)).toEqual(nodes);
+    return true;
+  });
+}
+
+/** Only requests that were at the lost host, or were sent there within 2 s, may fail, and only if they cannot be retried. */
+function expectOnlyInFlight(harmed: readonly RequestRecord[], faultAt: number): void {
+  expect(harmed.filter(({ kind, sentAt }) => KINDS[kind].repeatable || sentAt > faultAt + 2_000)).toEqual([]);
+}
+
+test('a cluster moves from one host to a Swarm with its data and certificate', async () => {
+  await app.configure(false);
+  await app.succeed('deploy');
+  const certificate = await until('a certificate', () => certificateAt(one));
+  await one.docker('swarm', 'init');
+  await joinSwarm(one, two);
+  await app.configure({});
+  expect(await app.run('deploy')).toMatch(/runs on one host, but the file has the swarm key.*exit 1/s);
+  await app.succeed('down');
+  await app.succeed('deploy');
+  await until('the same certificate', () => certificateAt(two), {
+    accept: (serial) => serial === certificate,
+  });
+  expect(await app.succeed('exec db -- cat /data/starts')).toBe('start\nstart\nexit 0\n');
+}, 1_500_000);
+
+test('a host that cannot get the images is named before anything changes', async () => {
+  await joinSwarm(one, three);
+  await app.configure({ hosts: { two: two.host, three: two.host } });
+  await app.set({ VERSION: '2' });
+  expect(await app.run('deploy')).toMatch(/cannot connect to the host three.*on another machine.*exit 1/s);
+  expect(await app.succeed('releases --json')).not.toContain('"number": 2');
+  await three.docker('swarm', 'leave');
+  await one.docker('node', 'rm', '--force', 'three');
+  await app.configure({});
+  await app.set({ VERSION: '1' });
+});
+
+test('a third host costs a join and a deploy', async () => {
+  const joinAndDeploy = async () => {
+    const startedAt = performance.now();
+    await joinSwarm(one, three);
+    const responding = until('a response from three', async () => (await request(three.url)).status === 200);
+    const logging = responding.then(() =>
+      console.log(`first response after ${Math.round(performance.now() - startedAt)} ms`),
+    );
+    await Promise.all([app.succeed('deploy'), logging]);
+  };
+  expect(await harmedBy(joinAndDeploy, [one, two])).toEqual([]);
+  expect(await app.hostsOf('web')).toEqual(ALL);
+  await untilAllServe();
+});
+
+test('a deploy, a rollback, a restart and scaling lose no request', async () => {
+  await app.set({ VERSION: '2' });
+  const harmed = await harmedBy(async () => {
+    for (const line of ['deploy', 'rollback', 'restart web', 'scale 5', 'scale 3']) await app.succeed(line);
+  });
+  expect(harmed).toEqual([]);
+  expect((await app.nodes('web')).map(({ container }) => container?.release)).toEqual([1, 1, 1]);
+  await app.set({ VERSION: '1' });
+});
+
+test('versions that respond with 500 or crash are rolled back', async () => {
+  const harmed = await harmedBy(async () => {
+    for (const WEB_COMMAND of [FAILING_COMMAND, 'node --no-such-option']) {
+      await app.set({ WEB_COMMAND });
+      expect(await app.run('deploy')).toMatch(/rolled back.*The app runs release 1.*exit 1/s);
+    }
+  });
+  expect(harmed.filter(({ why }) => !why?.includes('500'))).toEqual([]);
+  await app.set({ WEB_COMMAND: '' });
+});
+
+test('an interrupted deploy of a version that never becomes ready loses no request', async () => {
+  await app.set({ WEB_COMMAND: 'sleep 600' });
+  const isUpdating = async () => (await app.nodes('web')).length > 3;
+  const harmed = await harmedBy(async () => {
+    await app.interruptDeploy('SIGINT', isUpdating);
+    await untilAllServe();
+    await app.interruptDeploy('SIGKILL', isUpdating);
+    expect(await app.run('scale 4')).toMatch(/Swarm is still updating.*exit 1/s);
+    expect(await app.run('deploy --ready-limit 20')).toMatch(/rolled back.*The app runs release 1.*exit 1/s);
+  });
+  expect(harmed).toEqual([]);
+  await app.set({ WEB_COMMAND: '' });
+});
+
+test('an upgrade loses no request', async () => {
+  const before = [...(await app.nodes(null)), ...(await app.nodes('worker'))].map(({ node }) => node);
+  for (const image of ['rollcall/haproxy', 'rollcall/runtime']) {
+    await one.engine.container.writeFiles({
+      '/context/Dockerfile': `FROM ${image}\nCOPY Dockerfile /opt/newer\n`,
+    });
+    await one.docker('build', '--quiet', '--tag', image, '/context');
+  }
+  expect(await harmedBy(() => app.succeed('upgrade'))).toEqual([]);
+  const after = [...(await app.nodes(null)), ...(await app.nodes('worker'))];
+  expect(after.filter(({ node }) => before.includes(node))).toEqual([]);
+});
+
+test('a host is drained and taken back without a lost request', async () => {
+  const harmed = await harmedBy(async () => {
+    await app.succeed('drain --host two');
+    expect(await app.hostsOf('web')).not.toContain('two');
+    await app.succeed('drain --host two --undo');
+  });
+  expect(harmed).toEqual([]);
+  expect(await app.hostsOf('web')).toEqual(ALL);
+});
+
+test('a link with a low MTU is reported by name', async () => {
+  const rule = ['--protocol', 'udp', '--dport', '4789', '--match', 'length', '--length', '1400:'];
+  expect(await two.dropping(rule, () => app.succeed('ps'))).toMatch(
+    /two: small packets reach it, but large ones do not/,
+  );
+  await untilAllServe();
+});
+
+test('a host that is cut off costs only its requests in flight, blocks no command, and returns', async () => {
+  const peers = (await Promise.all([one.address(), two.address()])).join();
+  let cutAt = 0;
+  const cut = async () => {
+    await three.dropping(['--source', peers], async () => {
+      cutAt = Date.now();
+      for (const line of ['ps', 'logs', 'why /']) await app.succeed(line);
+      await untilHostIs('down', one, three);
+      expect(await app.succeed('ps')).toContain('three: it is down');
+      await until('a replacement', async () => (await respondingAt(one)).length === 3);
+    });
+    await untilHostIs('ready', one, three);
+    await untilAllServe();
+  };
+  expectOnlyInFlight(await harmedBy(cut, [one, two]), cutAt);
+  await app.succeed('deploy');
+  expect(await app.hostsOf('web')).toEqual(ALL);
+});
+
+test('a host that is killed costs only its requests in flight, misses a deploy, and returns', async () => {
+  let killedAt = 0;
+  const kill = async () => {
+    await three.engine.container.kill();
+    killedAt = Date.now();
+    await untilHostIs('down', one, three);
+    await app.set({ VERSION: '3' });
+    expect(await app.succeed('deploy')).toContain('the host three is down');
+    await three.engine.container.start();
+    await untilAllServe();
+    expect(await app.succeed('ps')).toContain('three: it has missed a deploy');
+    await app.succeed('deploy');
+  };
+  expectOnlyInFlight(await harmedBy(kill, [one, two]), killedAt);
+  expect(await app.hostsOf('web')).toEqual(ALL);
+});
+
+test('the other hosts serve while the manager is down, and its database starts once when it returns', async () => {
+  let killedAt = 0;
+  const reboot = async () => {
+    await one.engine.container.kill();
+    killedAt = Date.now();
+    // This is longer than the other hosts wait for the manager's heartbeats.
+    await sleep(20_000);
+    await one.engine.container.start();
+    await untilAllServe();
+  };
+  expectOnlyInFlight(await harmedBy(reboot, [two, three]), killedAt);
+  await until('the database', () => app.run('exec db -- cat /data/starts'), {
+    accept: (output) => output === 'start\nstart\nstart\nexit 0\n',
+  });
+});
+
+test('with a registry, a deploy needs no connection to the other hosts', async () => {
+  const registry =
+    'version: 0.1\nstorage: { filesystem: { rootdirectory: /registry } }\nhttp: { addr: ":5000" }\n';
+  const [image, storage] = await Promise.all([hostImage(stage), stage.folder()]);
+  // A registry needs no certificate on loopback, so each host gets a front for the same storage.
+  const startRegistry = ({ engine }: Machine) =>
+    stage.run({
+      image,
+      cmd: ['docker-registry', 'serve', '/registry.yml'],
+      files: { '/registry.yml': registry },
+      binds: [`${storage}:/registry`],
+      network: `container:${engine.container.id}`,
+    });
+  await Promise.all([one, two].map(startRegistry));
+  await app.configure({ registry: '127.0.0.1:5000/shop' });
+  await app.set({ VERSION: '4' });
+  expect(await app.run('deploy')).toMatch(
+    /the host three cannot get the image "127.0.0.1:5000\/shop@sha256:.*exit 1/s,
+  );
+  await startRegistry(three);
+  await app.configure({
+    registry: '127.0.0.1:5000/shop',
+    hosts: { two: 'unknown-user', three: 'unknown-user' },
+  });
+  expect(await harmedBy(() => app.succeed('deploy'))).toEqual([]);
+  expect(await app.hostsOf('web')).toEqual(ALL);
+});

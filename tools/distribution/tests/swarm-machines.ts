@@ -1,0 +1,115 @@
+import { type Stage, type TestContainer, until } from '@rollcall/testkit';
+import { hostImage, NestedEngine } from './nested-engine.ts';
+import { newestEngineOptions } from './newest-engine.ts';
+import { SSHD, SshServer } from './ssh-server.ts';
+
+/** The machines and the sshd share this directory, which has the socket of each engine. */
+const SOCKETS = '/engines';
+
+/** A container with Debian's newest Docker that stands in for a server. */
+export class Machine {
+  readonly name: string;
+  readonly engine: NestedEngine;
+
+  constructor(name: string, engine: NestedEngine) {
+    this.name = name;
+    this.engine = engine;
+  }
+
+  /** The engine's address, for the `ssh` of its `SwarmMachines`. */
+  get host(): string {
+    return `ssh://server${SOCKETS}/${this.name}.sock`;
+  }
+
+  get url(): string {
+    return `http://127.0.0.1:${this.engine.container.port(80)}`;
+  }
+
+  async docker(...args: string[]): Promise<string> {
+    return await this.engine.run('docker', ...args);
+  }
+
+  async address(): Promise<string> {
+    const { Networks } = (await this.engine.container.inspect()).NetworkSettings;
+    return Object.values(Networks)[0]?.IPAddress ?? '';
+  }
+
+  /** Drops the incoming packets that match an iptables rule, while an action runs. */
+  async dropping<T>(rule: readonly string[], action: () => Promise<T>): Promise<T> {
+    const change = (how: string) =>
+      this.engine.run('/links/iptables', '--table', 'mangle', how, 'INPUT', ...rule, '--jump', 'DROP');
+    await change('--insert');
+    try {
+      return await action();
+    } finally {
+      await change('--delete');
+    }
+  }
+}
+
+/** Machines in one network, which this machine reaches through a real sshd. */
+export class SwarmMachines {
+  readonly all: readonly Machine[];
+  readonly network: string;
+  /** For PATH: has an `ssh` that can log in. */
+  readonly bin: string;
+
+  /** @param isPersistent their engines keep their data when they restart, which is slower */
+  static async start(stage: Stage, names: readonly string[], isPersistent: boolean): Promise<SwarmMachines> {
+    const [options, image, network, sockets] = await Promise.all([
+      newestEngineOptions(stage),
+      hostImage(stage),
+      stage.network(),
+      stage.folder(),
+    ]);
+    const shared = `${sockets}:${SOCKETS}`;
+    const start = async (name: string) => {
+      const engine = await NestedEngine.start(stage, {
+        ...options,
+        ...(isPersistent && { dataDirectory: await stage.folder() }),
+        network,
+        hostname: name,
+        aliases: [name],
+        ports: [80, 443],
+        binds: [...options.binds, shared],
+        flags: `${options.flags} --host unix://${SOCKETS}/${name}.sock`,
+      });
+      return new Machine(name, engine);
+    };
+    const [sshd, ...machines] = await Promise.all([
+      stage.run({ image, cmd: SSHD, ports: [22], binds: [shared] }),
+      ...names.map(start),
+    ]);
+    return new SwarmMachines(
+      machines as Machine[],
+      network,
+      (await SshServer.attach(stage, sshd as TestContainer)).bin,
+    );
+  }
+
+  private constructor(all: readonly Machine[], network: string, bin: string) {
+    this.all = all;
+    this.network = network;
+    this.bin = bin;
+  }
+}
+
+export async function joinSwarm(manager: Machine, worker: Machine): Promise<void> {
+  const token = await manager.docker('swarm', 'join-token', '--quiet', 'worker');
+  await worker.docker('swarm', 'join', '--token', token, `${await manager.address()}:2377`);
+  await untilHostIs('ready', manager, worker);
+}
+
+export async function untilHostIs(
+  state: 'ready' | 'down',
+  manager: Machine,
+  { name }: Machine,
+): Promise<void> {
+  await until(
+    `${name} to be ${state}`,
+    () => manager.docker('node', 'inspect', '--format', '{{.Status.State}}', name),
+    {
+      accept: (seen) => seen === state,
+    },
+  );
+}
