@@ -37,6 +37,7 @@ services:
     x-rollcall:
       route: /,${LOCAL_HOST}
       port: 3000
+      check: /health
       before-deploy: [cat, /run/secrets/token]
   worker:
     build: &tools { dockerfile: tools.Dockerfile }
@@ -51,8 +52,8 @@ volumes: { data: {} }
 secrets: { token: { environment: TOKEN } }
 `;
 
-/** A version whose app responds with 500. */
-export const FAILING_COMMAND = `node -e 'require("http").createServer((_, r) => r.writeHead(500).end()).listen(3000)'`;
+/** A version whose app passes its health check, and responds with 500 to everything else. */
+export const FAILING_COMMAND = `node -e 'require("http").createServer((q, r) => r.writeHead(q.url === "/health" ? 200 : 500).end()).listen(3000)'`;
 
 interface Line {
   readonly node: string;

@@ -106,7 +106,7 @@ test('a new image, a new secret and new balancers lose no request', async () => 
 test('a version that responds with 500 is rolled back', async () => {
   await app.set({ WEB_COMMAND: FAILING_COMMAND });
   const harmed = await harmedBy(async () => {
-    expect(await app.run('deploy')).toMatch(/rolled back.*The app runs release 2.*exit 1/s);
+    expect(await app.run('deploy')).toMatch(/BAD_RESPONSES.*rolled back.*The app runs release 2.*exit 1/s);
   });
   expect(harmed.filter(({ why }) => !why?.includes('500'))).toEqual([]);
   await app.set({ WEB_COMMAND: '' });

@@ -1,5 +1,6 @@
 import { isIPv6 } from 'node:net';
 import { connectTo } from '../../engine/connect.ts';
+import { DockerEngine } from '../../engine/docker-engine.ts';
 import type { Engine } from '../../engine/engine.ts';
 import { swarmIdentity } from '../../engine/swarm/connect.ts';
 import type { SwarmEngine } from '../../engine/swarm/swarm-engine.ts';
@@ -31,7 +32,8 @@ export class HostEngines {
    * @throws CliError `HOST_UNREACHABLE`
    */
   async of(host: SwarmHost, purpose: string): Promise<Engine> {
-    if (host.id === this.#manager.managerId) return this.#manager;
+    const { managerId, docker, host: address, variables } = this.#manager;
+    if (host.id === managerId) return new DockerEngine(docker, address, variables);
     const connecting = this.#engines.get(host.id) ?? this.#connect(host);
     this.#engines.set(host.id, connecting);
     return await connecting.catch((error: unknown) => {

@@ -71,6 +71,11 @@ export class ImageDelivery {
     await all(hosts, async (host) => {
       try {
         const engine = await this.#hosts.of(host, 'to remove old images');
+        // Swarm keeps the containers of the last tasks, and those keep their images.
+        const finished = (await engine.containers()).filter(
+          ({ state, image = '' }) => state === 'exited' && isUnneeded(image),
+        );
+        await all(finished, ({ id }) => engine.remove(id));
         for (const name of await unneededOn(engine)) await engine.removeUnusedImage(name);
       } catch (error) {
         if (!(error instanceof CliError)) throw error;
@@ -140,14 +145,13 @@ export class ImageDelivery {
     if ((await to.imageId(name)) !== undefined) return;
     const manager = this.#engine;
     const local = await otherEngine(manager, this.#session);
-    await replicateImage(
-      { manager, local, to, name, title: `${title} on ${host.name}` },
-      this.#session,
-    ).catch((error: unknown) => {
-      // A worker that fails must not look like the loss of the manager, after which nothing is rolled back.
-      if (!(error instanceof CliError && error.code === 'ENGINE_ABSENT')) throw error;
-      const problem = `the host ${host.name} lacks ${title}, because ${error.message}`;
-      throw new CliError('HOST_UNREACHABLE', problem, { advice: error.advice, cause: error });
-    });
+    await replicateImage({ manager, local, to, name, title, target: host.name }, this.#session).catch(
+      (error: unknown) => {
+        // A worker that fails must not look like the loss of the manager, after which nothing is rolled back.
+        if (!(error instanceof CliError && error.code === 'ENGINE_ABSENT')) throw error;
+        const problem = `the host ${host.name} lacks ${title}, because ${error.message}`;
+        throw new CliError('HOST_UNREACHABLE', problem, { advice: error.advice, cause: error });
+      },
+    );
   }
 }

@@ -16,13 +16,14 @@ export interface Replication {
   readonly to: Engine;
   /** The image's name on both engines. */
   readonly name: string;
-  /** Completes "the transfer of". */
+  /** The names of the image and of the target's host in messages. */
   readonly title: string;
+  readonly target: string;
 }
 
 /** A wrapped image is wrapped again on the target, because the runtime's layer would otherwise be sent with every release. */
 export async function replicateImage(replication: Replication, host: ImageHost): Promise<void> {
-  const { manager, to, name, title } = replication;
+  const { manager, to, name } = replication;
   const image = await manager.finishedImage(name);
   const label = parseWrapLabel(image?.config.Labels);
   const original = label && (await manager.finishedImage(label.finishedId));
@@ -31,11 +32,7 @@ export async function replicateImage(replication: Replication, host: ImageHost):
     return await copy(name, replication, host);
 
   const originalName = `${name}-original`;
-  await copy(
-    label.runtimeId,
-    { ...replication, name: RUNTIME_IMAGE, title: `the runtime for ${title}` },
-    host,
-  );
+  await copy(label.runtimeId, { ...replication, name: RUNTIME_IMAGE, title: RUNTIME_IMAGE }, host);
   await copy(original.id, { ...replication, name: originalName }, host);
   const recipe = {
     ...createRecipe(original, RUNTIME_IMAGE, undefined),
@@ -49,14 +46,17 @@ export async function replicateImage(replication: Replication, host: ImageHost):
 /** @param image its ID or name on the manager */
 async function copy(
   image: string,
-  { manager, local, to, name, title }: Replication,
+  { manager, local, to, name, title, target }: Replication,
   host: ImageHost,
 ): Promise<void> {
   const [wanted, present] = await Promise.all([manager.imageContent(image), to.imageContent(name)]);
   if (wanted && wanted.digest === present?.digest) return;
   // Reading an image from a remote manager would download all of its layers.
   const id = local && wanted && (await findByContent(local, wanted.digest));
-  await shipImage({ from: id ? local : manager, id: id || image, to, name, title }, host);
+  await shipImage(
+    { from: id ? local : manager, id: id || image, to, name, title: `${title} to ${target}` },
+    host,
+  );
 }
 
 /** The same image has different IDs in the classic and in the containerd image store. */
