@@ -68,7 +68,7 @@ export class NestedEngine {
       privileged: true,
       ports: [ENGINE_PORT, ...ports],
       // On a disk, each fsync of the engine would wait for the writes of other tests.
-      tmpfs: dataDirectory ? { '/run': 'exec' } : { '/var/lib/docker': 'exec,suid,dev' },
+      tmpfs: dataDirectory ? { '/run': 'exec', '/var/run': 'exec' } : { '/var/lib/docker': 'exec,suid,dev' },
       binds: dataDirectory ? [...binds, `${dataDirectory}:/var/lib/docker`] : binds,
       cmd: ['sh', '-euc', `${prepare}\n${START} ${flags}`],
     });

@@ -158,7 +158,7 @@ export class SwarmApp {
 }
 
 /** Websockets and event streams are left out, because a replaced balancer closes them. */
-const MIX = { get: 30, 'get-fresh': 15, slow: 5, post: 18, 'post-fresh': 10, upload: 2 };
+const MIX = { get: 30, 'get-fresh': 15, slow: 5, post: 18, 'post-fresh': 10, upload: 2, sticky: 15 };
 
 /** Makes a change while requests are sent to the balancers of these machines. @returns all requests */
 export async function requestsDuring(

@@ -61,6 +61,8 @@ test('a node on another host has its variables and secrets, and reaches the data
       console.log(process.env.GREETING, fs.readFileSync("/run/secrets/token", "utf8"), ...all));`;
   const output = await app.succeed(`exec ${await app.nodeOn(worker, 'web')} -- node -e '${script}'`);
   expect(output).toContain('Hello, {{.Name}} first-token start\n {"healthy":true}');
+  const ca = await app.succeed(`exec ${await app.nodeOn(manager, null)} -- cat /run/rollcall/local-ca.pem`);
+  expect(ca).toContain('BEGIN CERTIFICATE');
   expect(await app.succeed('run web -- cat /run/secrets/token')).toContain('first-token');
   expect(await manager.docker('service', 'inspect', `${app.name}_web`)).not.toContain('first-token');
 });

@@ -10,7 +10,13 @@ it('is the same for every version of the engine and of Compose', () => {
   expect(digest({ Env: ['A=1'], Cmd: ['app'], Labels: labels })).toBe(digest(old));
 });
 
+it('does not depend on the order in which an engine reports a health check', () => {
+  const Test = ['CMD', 'true'];
+  expect(digest({ Healthcheck: { Retries: 2, Test } })).toBe(digest({ Healthcheck: { Test, Retries: 2 } }));
+});
+
 it.each([
+  { Healthcheck: { Test: ['NONE'] } },
   { User: '1' },
   { Cmd: ['app'] },
   { Entrypoint: ['app'] },

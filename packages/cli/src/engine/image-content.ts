@@ -34,7 +34,7 @@ const SETTINGS = [
 export function contentDigest({ Id, Architecture, RootFS, Config }: InspectedImage): string {
   // The containerd store reports nothing about an incomplete image, so all of those would look the same.
   if (Architecture === '') return Id.replace('sha256:', '');
-  const settings: Record<string, unknown> = { ...Config };
+  const settings: Record<string, unknown> = { ...Config, Healthcheck: inOrder(Config?.Healthcheck) };
   // The wrap label has IDs, and Compose's labels only record which version built the image for which service.
   const labels = Object.entries(Config?.Labels ?? {}).filter(
     ([name]) => name !== MADE_FROM && !name.startsWith('com.docker.compose.'),
@@ -42,6 +42,14 @@ export function contentDigest({ Id, Architecture, RootFS, Config }: InspectedIma
   const config = SETTINGS.map((key) => (isEmpty(settings[key]) ? null : settings[key]));
   const content = JSON.stringify([Architecture, RootFS.Layers, config, labels]);
   return createHash('sha256').update(content).digest('hex');
+}
+
+/** Docker 28 reports these keys in alphabetical order, and earlier versions in this one. */
+const HEALTHCHECK_KEYS = ['Test', 'Interval', 'Timeout', 'StartPeriod', 'StartInterval', 'Retries'];
+
+function inOrder(healthcheck: object | null | undefined): object {
+  const entries = Object.entries(healthcheck ?? {});
+  return Object.fromEntries(HEALTHCHECK_KEYS.flatMap((key) => entries.filter(([name]) => name === key)));
 }
 
 function isEmpty(value: unknown): boolean {

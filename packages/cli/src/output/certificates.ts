@@ -4,7 +4,7 @@ import type { HostStatus } from '@rollcall/haproxy-handler';
 import type { HostLine } from '../cluster/overview/hosts.ts';
 import type { Overview } from '../cluster/overview/overview.ts';
 import { counted } from '../model/counted.ts';
-import { asTyped, list, type Paint, table } from './text.ts';
+import { asTyped, COMMAND, list, type Paint, table } from './text.ts';
 
 const DAY_MS = 86_400_000;
 /** In a balancer's container. */
@@ -29,7 +29,9 @@ export function trustNote({ hosts, nodes }: Pick<Overview, 'hosts' | 'nodes'>, p
     const [balancer] = Object.entries(seenBy).find(([, status]) => status?.certificate?.isLocal) ?? [];
     const container = nodes.find(({ node }) => node === balancer)?.container;
     if (!container) return [];
-    const save = `docker exec ${container.name} cat ${LOCAL_ROOT_FILE} > local-ca.pem`;
+    const exec =
+      container.host === undefined ? `docker exec ${container.name}` : `${COMMAND} exec ${balancer} --`;
+    const save = `${exec} cat ${LOCAL_ROOT_FILE} > local-ca.pem`;
     return [`${host}: \`${save}\`, then import that file as a trusted CA in your browser or system`];
   });
   return list('Issued by the local CA, which browsers do not trust yet', lines, paint);
