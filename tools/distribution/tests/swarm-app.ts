@@ -186,8 +186,8 @@ export async function respondingAt({ url }: Machine): Promise<string[]> {
 }
 
 /** The serial number of the certificate that a machine serves. */
-export async function certificateAt({ engine }: Machine): Promise<string> {
-  const options = { port: engine.container.port(443), servername: LOCAL_HOST, headers: { host: LOCAL_HOST } };
+export async function certificateAt({ engine }: Machine, host = LOCAL_HOST): Promise<string> {
+  const options = { port: engine.container.port(443), servername: host, headers: { host } };
   const signal = AbortSignal.timeout(60_000);
   return await new Promise((resolve, reject) => {
     get({ host: '127.0.0.1', agent: false, rejectUnauthorized: false, signal, ...options }, (response) => {

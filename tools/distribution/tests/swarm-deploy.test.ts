@@ -49,7 +49,7 @@ test('one command deploys the app to every host', async () => {
   expect(await app.succeed('deploy')).toMatch(/add the host two.*first-token.*runs release 1/s);
   for (const service of [null, 'web', 'worker']) expect(await app.hostsOf(service)).toEqual(['one', 'two']);
   await expectAllServing();
-  await until('one certificate at both', () => Promise.all(machines.all.map(certificateAt)), {
+  await until('one certificate at both', () => Promise.all(machines.all.map((each) => certificateAt(each))), {
     accept: ([one, two]) => one === two,
   });
   expect(await app.succeed('deploy')).toContain('No changes.');
@@ -139,5 +139,6 @@ test('down removes everything but the data and the certificates', async () => {
     expect(await manager.docker(kind, 'ls', '--format', '{{.Name}}')).toBe(`${app.name}.https-secret`);
   for (const machine of machines.all) expect(await machine.docker('ps', '--quiet')).toBe('');
   expect(await worker.docker('images')).not.toContain(app.name);
+  expect(await worker.docker('volume', 'ls', '--quiet')).toContain(`${app.name}-certificates`);
   expect(await manager.docker('volume', 'ls')).toContain(`${app.name}_data`);
 });

@@ -1,7 +1,7 @@
 /** An app grows from one server to three, and lives through their faults. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isHarmed, KINDS, type RequestRecord } from '@rollcall/churn';
-import { request, Stage, until } from '@rollcall/testkit';
+import { AcmeServer, request, Stage, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { removeNamed } from './named.ts';
 import { hostImage } from './nested-engine.ts';
@@ -210,6 +210,21 @@ test('the other hosts serve while the manager is down, and its database starts o
   await until('the database', () => app.run('exec db -- cat /data/starts'), {
     accept: (output) => output === 'start\nstart\nstart\nexit 0\n',
   });
+});
+
+test('every host serves the certificate of a CA that validates at only one of them', async () => {
+  const ca = await AcmeServer.start({ stage, network: machines.network });
+  const { ROLLCALL_HTTPS: _isOn, ...variables } = ca.variables;
+  const route = 'two.rollcall.test';
+  await app.configure(
+    {},
+    { cluster: { 'balancer-env': variables }, services: { web: { 'x-rollcall': { route } } } },
+  );
+  await app.succeed('deploy --watch 0');
+  await until('the certificate at every balancer', () => app.succeed('ps'), {
+    accept: (report) => /^two.rollcall.test +Pebble[^;]*left$/m.test(report),
+  });
+  expect(new Set(await Promise.all(machines.all.map((each) => certificateAt(each, route)))).size).toBe(1);
 });
 
 test('with a registry, a deploy needs no connection to the other hosts', async () => {

@@ -69,7 +69,7 @@ export class SwarmMachines {
         ...(isPersistent && { dataDirectory: await stage.folder() }),
         network,
         hostname: name,
-        aliases: [name],
+        aliases: [`${name}.rollcall.test`],
         ports: [80, 443],
         binds: [...options.binds, shared],
         flags: `${options.flags} --host unix://${SOCKETS}/${name}.sock`,

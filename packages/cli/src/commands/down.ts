@@ -54,7 +54,7 @@ export const down = defineCommand({
     if (!engine.isLocal) host.progress.print(`Removing ${service ?? name} at ${engine.host}\n`);
     try {
       if (service === undefined) {
-        await orchestrator.swarm?.removeTasks();
+        await orchestrator.swarm?.removeTasks(!volumes);
         await removeCluster(await orchestrator.read(), networks, host);
         await orchestrator.swarm?.removeKeys(!volumes);
       } else await removeService(service, found, orchestrator, host);

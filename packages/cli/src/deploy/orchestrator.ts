@@ -40,10 +40,10 @@ export interface SwarmOperations {
   /** Evens out the nodes over the hosts, and removes unused images and secrets. */
   settle(options: RolloutOptions): Promise<void>;
   setHostDrained(name: string, isDrained: boolean, options: RolloutOptions): Promise<void>;
-  /** Removes the services and their images, and releases the hosts. */
-  removeTasks(): Promise<void>;
+  /** Removes the services with their images and volumes, and releases the hosts. */
+  removeTasks(keepsCertificates: boolean): Promise<void>;
   /** The ACME account and the local CA derive from the HTTPS secret, so it is kept along with the certificates. */
-  removeKeys(keepsHttpsSecret: boolean): Promise<void>;
+  removeKeys(keepsCertificates: boolean): Promise<void>;
 }
 
 /**

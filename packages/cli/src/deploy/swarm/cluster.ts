@@ -1,11 +1,17 @@
 /** Creates, cleans up and removes what a cluster has in its Swarm besides nodes. */
 import { versionProblems } from '../../cluster/swarm/versions.ts';
+import { certificatesVolume } from '../../engine/create-options.ts';
 import { SETTINGS_KEY } from '../../engine/swarm/swarm-engine.ts';
-import { presentTasks } from '../../engine/swarm/tasks.ts';
+import { presentTasks, REVISION_LABEL } from '../../engine/swarm/tasks.ts';
 import { CliError } from '../../model/errors.ts';
+import { CLUSTER_LABEL } from '../../model/labels.ts';
+import { socketsVolume } from '../../model/port-holders.ts';
 import { drainedLabel, isActive, memberLabel, type SwarmSettings } from '../../model/swarm.ts';
+import { all } from '../reconcile/all.ts';
 import type { SwarmContext } from './context.ts';
+import type { HostEngines } from './host-engines.ts';
 import { PERMANENT_KEYS } from './keys.ts';
+import { stateVolume } from './services.ts';
 import { removeServices } from './wait.ts';
 
 /** @throws CliError `SWARM_UNFIT` */
@@ -62,8 +68,12 @@ export async function pruneSwarm({ engine, images }: SwarmContext): Promise<void
 }
 
 /** Balancers stop first, so that requests in flight complete while the nodes still respond. */
-export async function removeFromSwarm(context: SwarmContext): Promise<void> {
-  const { name, engine, images } = context;
+export async function removeFromSwarm(
+  keepsCertificates: boolean,
+  engines: HostEngines,
+  context: SwarmContext,
+): Promise<void> {
+  const { name, engine, images, progress } = context;
   const { services, hosts } = await engine.state();
   for (const isGlobal of [true, false]) {
     const group = services.filter(({ Spec }) => (Spec.Mode.Global !== undefined) === isGlobal);
@@ -72,6 +82,19 @@ export async function removeFromSwarm(context: SwarmContext): Promise<void> {
       context,
     );
   }
+  const volumes = [
+    await stateVolume(context),
+    socketsVolume(name),
+    ...(keepsCertificates ? [] : [certificatesVolume(name)]),
+  ];
+  await engines.cleanUp(hosts.filter(isActive), progress, async (host) => {
+    // Swarm removes the containers of the tasks only a moment later.
+    const finished = (await host.containers()).filter(
+      ({ labels }) => labels[CLUSTER_LABEL] === name && REVISION_LABEL in labels,
+    );
+    await all(finished, ({ id }) => host.remove(id));
+    await all(volumes, (volume) => host.removeVolume(volume));
+  });
   await images.prune([], hosts.filter(isActive));
   for (const host of hosts) {
     if (host.isDrained) await engine.api.labelHost(host, drainedLabel(name), false);

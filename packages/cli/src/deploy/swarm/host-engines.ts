@@ -5,7 +5,9 @@ import type { Engine } from '../../engine/engine.ts';
 import { swarmIdentity } from '../../engine/swarm/connect.ts';
 import type { SwarmEngine } from '../../engine/swarm/swarm-engine.ts';
 import { CliError } from '../../model/errors.ts';
+import type { Progress } from '../../model/progress.ts';
 import type { SwarmHost, SwarmSettings } from '../../model/swarm.ts';
+import { all } from '../reconcile/all.ts';
 
 /** The address of a host's engine. By default, it is reached like the manager, at the address that Swarm knows. */
 export function engineAddress(
@@ -46,6 +48,22 @@ export class HostEngines {
         ],
         cause: error,
       });
+    });
+  }
+
+  /** Cleans up on each host. A host that fails only causes a warning. */
+  async cleanUp(
+    hosts: readonly SwarmHost[],
+    progress: Progress,
+    action: (engine: Engine) => Promise<void>,
+  ): Promise<void> {
+    await all(hosts, async (host) => {
+      try {
+        await action(await this.of(host, 'to clean up'));
+      } catch (error) {
+        if (!(error instanceof CliError)) throw error;
+        progress.warn(error.message);
+      }
     });
   }
 

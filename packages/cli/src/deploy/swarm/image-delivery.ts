@@ -68,19 +68,13 @@ export class ImageDelivery {
       (await engine.images()).flatMap(({ names }) => names.filter(isUnneeded));
     // The manager has every image that was shipped, so this saves the connections if there is nothing to do.
     if ((await unneededOn(this.#engine)).length === 0) return;
-    await all(hosts, async (host) => {
-      try {
-        const engine = await this.#hosts.of(host, 'to remove old images');
-        // Swarm keeps the containers of the last tasks, and those keep their images.
-        const finished = (await engine.containers()).filter(
-          ({ state, image = '' }) => state === 'exited' && isUnneeded(image),
-        );
-        await all(finished, ({ id }) => engine.remove(id));
-        for (const name of await unneededOn(engine)) await engine.removeUnusedImage(name);
-      } catch (error) {
-        if (!(error instanceof CliError)) throw error;
-        this.#session.progress.warn(error.message);
-      }
+    await this.#hosts.cleanUp(hosts, this.#session.progress, async (engine) => {
+      // Swarm keeps the containers of the last tasks, and those keep their images.
+      const finished = (await engine.containers()).filter(
+        ({ state, image = '' }) => state === 'exited' && isUnneeded(image),
+      );
+      await all(finished, ({ id }) => engine.remove(id));
+      for (const name of await unneededOn(engine)) await engine.removeUnusedImage(name);
     });
   }
 

@@ -7,7 +7,7 @@ import type { SwarmEngine } from '../../engine/swarm/swarm-engine.ts';
 import type { ImageHost } from '../../images/obtain.ts';
 import type { FoundContainer } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
-import { serviceNodes } from '../../model/nodes.ts';
+import { currentPrefix, serviceNodes } from '../../model/nodes.ts';
 import { isActive, type SwarmSettings, swarmServiceName, whyPinned } from '../../model/swarm.ts';
 import { createContext, type RolloutOptions } from '../context.ts';
 import type { ServiceKey } from '../converge/target.ts';
@@ -81,7 +81,12 @@ export class SwarmOrchestrator extends SingleHostOrchestrator implements SwarmOp
     const isOrdinary = ({ id, role }: FoundContainer) =>
       role === 'balancer' || !this.#engine.isSwarmManaged(id);
     const current = { ...now, containers: now.containers.filter(isOrdinary) };
-    const isChanged = await super.apply({ services, plain, together }, current, options);
+    // The name of a task has no prefix to continue.
+    const named = services.map((each) => ({
+      ...each,
+      prefix: currentPrefix(current.containers, each.service),
+    }));
+    const isChanged = await super.apply({ services: named, plain, together }, current, options);
     await removeServices(
       services.map(({ service }) => swarmServiceName(context.name, service)),
       context,
@@ -189,12 +194,12 @@ export class SwarmOrchestrator extends SingleHostOrchestrator implements SwarmOp
     await setHostDrained(name, isDrained, await this.#context(options));
   }
 
-  async removeTasks(): Promise<void> {
-    await removeFromSwarm(await this.#context());
+  async removeTasks(keepsCertificates: boolean): Promise<void> {
+    await removeFromSwarm(keepsCertificates, this.#hosts, await this.#context());
   }
 
-  async removeKeys(keepsHttpsSecret: boolean): Promise<void> {
-    await this.#engine.store.removeAllExcept(keepsHttpsSecret ? [HTTPS_SECRET] : []);
+  async removeKeys(keepsCertificates: boolean): Promise<void> {
+    await this.#engine.store.removeAllExcept(keepsCertificates ? [HTTPS_SECRET] : []);
   }
 
   async #context(options: ApplyOptions = {}, current?: Cluster): Promise<SwarmContext> {

@@ -57,10 +57,9 @@ export async function balancerService(
   state: SwarmState,
   context: SwarmContext,
 ): Promise<ServiceSpec> {
-  const { name, engine } = context;
+  const { name } = context;
   const container = { ...desired, node: BALANCERS, role: 'balancer' } as const;
-  // With the network's ID, a later cluster of the same name does not find this one's state.
-  const volume = `rollcall.nodes.${name}.${(await engine.network(name))?.id.slice(0, 8)}`;
+  const volume = await stateVolume(context);
   const { template, ports } = await buildTemplate(container, state, context, [`${volume}:/nodes`]);
   // Only one task can publish a UDP port, which no holder can pass on.
   const pace = ports.length > 0 ? ({ Parallelism: 1, Order: 'stop-first' } as const) : ALL_AT_ONCE;
@@ -71,6 +70,11 @@ export async function balancerService(
     ...updateConfigs(pace),
   };
   return withPlacement(spec, name, []);
+}
+
+/** With the network's ID, a later cluster of the same name does not find what a host that was down has kept. */
+export async function stateVolume({ name, engine }: SwarmContext): Promise<string> {
+  return `rollcall.nodes.${name}.${(await engine.network(name))?.id.slice(0, 8)}`;
 }
 
 export function serviceBase(cluster: string, service: string, ports: readonly object[] = []) {
