@@ -2,6 +2,7 @@ import type { Context } from '@rollcall/handler';
 import type { ServiceStatus } from '@rollcall/supervision';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import type { Probe } from './check.ts';
+import { NOT_CHECKED } from './readiness.ts';
 import type { BackendConfig } from './variables.ts';
 import { Worker } from './worker.ts';
 
@@ -44,7 +45,7 @@ it('is ready while its app stays up', async () => {
   isUp = false;
   worker.servicesChanged([]);
   await untilState('starting');
-  expect(problems).toEqual([undefined, 'the app is not ready: app keeps exiting']);
+  expect(problems).toEqual([NOT_CHECKED, undefined, 'the app is not ready: app keeps exiting']);
   expect(worker.status()).toMatchObject({ service: 'jobs', routes: [] });
   expect(worker.status()).not.toHaveProperty('port');
 });
@@ -54,8 +55,8 @@ it("is ready when the image's own check passes, too", async () => {
   worker = start(async () =>
     isWell ? { passed: true } : { passed: false, problem: 'no queue', refused: true },
   );
-  await vi.waitUntil(() => problems.length > 0, { timeout: 60_000 });
-  expect(problems).toEqual(['the app is not ready: no queue']);
+  await vi.waitUntil(() => problems.length > 1, { timeout: 60_000 });
+  expect(problems).toEqual([NOT_CHECKED, 'the app is not ready: no queue']);
   isWell = true;
   await untilState('ready');
 });
@@ -71,5 +72,5 @@ it('is drained when its app has ended, and starts it when that is undone', async
   await worker.undrain();
   await untilState('ready');
   expect(commands).toEqual(['finish app', 'up app']);
-  expect(problems.filter((problem) => problem !== undefined)).toEqual([]);
+  expect(problems.filter((problem) => problem !== undefined)).toEqual([NOT_CHECKED]);
 });

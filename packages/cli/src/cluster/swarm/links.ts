@@ -24,6 +24,6 @@ export async function linkProblem(
       'x-rollcall.swarm.mtu to the MTU of the link'
     );
   }
-  const ports = `UDP 4789, TCP and UDP 7946${isEncrypted ? ', and IP protocol 50 (ESP)' : ''}`;
+  const ports = `UDP 4789, TCP and UDP 7946${isEncrypted ? ', or IP protocol 50, or a kernel lacks ESP' : ''}`;
   return `the overlay network does not reach it. Unless it has just gone down, a firewall between the hosts blocks ${ports}`;
 }

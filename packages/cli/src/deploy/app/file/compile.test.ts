@@ -182,11 +182,11 @@ it.each<[object, object, string]>([
 it('reports all problems at once, each with the file that has the key', () => {
   const files = [
     { path: '/app/compose.yaml', text: 'x-a: &a {pid: host}\nservices: {web: {<<: *a, x-rollcall: {}}}' },
-    { path: '/app/staging.yaml', text: 'services: {web: {ipc: host}}\nx-rollcall: {swam: 1}' },
+    { path: '/app/staging.yaml', text: 'services: {web: {ipc: host}}\nx-rollcall: {region: 1}' },
   ];
-  const { problems } = compile(web({ pid: 'host', ipc: 'host' }), parse('x-rollcall: {swam: 1}'));
+  const { problems } = compile(web({ pid: 'host', ipc: 'host' }), parse('x-rollcall: {region: 1}'));
   expect(problemLines(problems, files, '/app')).toEqual([
-    expect.stringMatching(/^staging.yaml: x-rollcall.swam is unknown; the keys are host, /),
+    expect.stringMatching(/^staging.yaml: x-rollcall.region is unknown; the keys are host, /),
     'compose.yaml: service web: pid is not supported: remove it',
     'staging.yaml: service web: ipc is not supported: remove it',
   ]);
