@@ -74,6 +74,8 @@ export function whyPinned(spec: Spec, imageVolumes: readonly string[]): string |
   const { volumes = {}, networks = [], tmpfs = {}, extras = {} } = spec;
   const [volume] = [...Object.keys(volumes), ...imageVolumes.filter((path) => !(path in tmpfs))];
   if (volume !== undefined) return `it has a volume at ${volume}`;
+  // A host that is cut off keeps its task running while Swarm starts another.
+  if (extras.updateOrder === 'stop-first') return 'its nodes must not overlap (stop-first)';
   if (networks.length > 0) return `it uses the network ${networks[0]}`;
   if (extras.privileged) return 'Swarm does not support privileged';
   if (extras.securityOptions?.length) return 'Swarm does not support security_opt';

@@ -79,7 +79,10 @@ export async function requireLinks({ engine, read, signal }: SwarmContext): Prom
     if (attempt === LINK_ATTEMPTS) {
       const names = failing.map(({ host }) => host).join(', ');
       throw new CliError('HOST_UNREACHABLE', `the network between the manager and ${names} does not work`, {
-        advice: failing.map(({ host, problem }) => `${host}: ${problem}.`),
+        advice: [
+          ...failing.map(({ host, problem }) => `${host}: ${problem}.`),
+          'To deploy without a host, run `docker node update --availability drain HOST`.',
+        ],
       });
     }
     await sleep(LINK_PAUSE_MS, undefined, { signal });

@@ -50,6 +50,11 @@ export async function configureSwarm(
     for (const problem of versionProblems(host, settings.encrypted === true))
       progress.warn(`${host.name}: ${problem}.`);
   }
+  const names = hosts.map((host) => host.name.toLowerCase());
+  for (const key of Object.keys(settings.hosts ?? {}).filter((each) => !names.includes(each.toLowerCase())))
+    progress.warn(
+      `x-rollcall.swarm.hosts.${key} is ignored, because the Swarm's hosts are ${names.join(', ')}.`,
+    );
   await engine.store.write(SETTINGS_KEY, Buffer.from(JSON.stringify(settings)));
   if (!network) await engine.api.createNetwork(engine.managerId, settings);
 }
@@ -95,6 +100,12 @@ export async function removeFromSwarm(
     await all(finished, ({ id }) => host.remove(id));
     await all(volumes, (volume) => host.removeVolume(volume));
   });
+  for (const host of hosts.filter((each) => each.isMember && !isActive(each)))
+    progress.warn(
+      `the host ${host.name} is ${host.state}, and keeps the cluster's images, volumes and certificates.`,
+    );
+  if (keepsCertificates && (await engine.volumes.exists(certificatesVolume(name))))
+    progress.print(`Certificates are kept in the volume ${certificatesVolume(name)} on each host.\n`);
   await images.prune([], hosts.filter(isActive));
   for (const host of hosts) {
     if (host.isDrained) await engine.api.labelHost(host, drainedLabel(name), false);

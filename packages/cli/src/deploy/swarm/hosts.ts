@@ -3,15 +3,14 @@ import { isDeepStrictEqual } from 'node:util';
 import type { SwarmState } from '../../engine/swarm/api.ts';
 import type { Service, ServiceSpec } from '../../engine/swarm/objects.ts';
 import { excludedHosts, misplacedTasks } from '../../engine/swarm/placement.ts';
+import { stateOf } from '../../engine/swarm/tasks.ts';
 import { didYouMean } from '../../model/closest.ts';
 import { CliError } from '../../model/errors.ts';
 import { drainedLabel, isActive, isShippedName, memberLabel, type SwarmHost } from '../../model/swarm.ts';
 import { readyNow } from '../readiness/wait.ts';
-import { all } from '../reconcile/all.ts';
 import { requireLinks, untilBalancersReady } from './balancers.ts';
 import type { SwarmContext } from './context.ts';
 import { convergenceOf } from './convergence.ts';
-import type { Delivery } from './image-delivery.ts';
 import { rollOut } from './roll-out.ts';
 import { nodeSpec, paced, placed } from './services.ts';
 import { untilConverged } from './wait.ts';
@@ -27,16 +26,17 @@ export function newHosts(hosts: readonly SwarmHost[]): SwarmHost[] {
  * @throws CliError `HOST_UNREACHABLE`, `IMAGE_ABSENT`, `SWARM_UNFIT`
  */
 export async function admitHosts(context: SwarmContext): Promise<void> {
-  const { name, engine, images, progress } = context;
+  const { name, engine, progress } = context;
   const before = await engine.state();
   const added = newHosts(before.hosts);
   requireSameArchitecture(
     added,
     before.hosts.find(({ id }) => id === engine.managerId),
   );
-  await images.deliver(
-    await deliveries(before, context),
+  await catchUp(
     before.hosts.filter(({ state }) => state === 'ready'),
+    before,
+    context,
   );
   if (added.length === 0) return await requireLinks(context);
   const global = before.services.map(({ Spec }) => Spec).filter(({ Mode }) => Mode.Global);
@@ -55,17 +55,26 @@ export async function admitHosts(context: SwarmContext): Promise<void> {
   progress.note(`added ${added.map((host) => host.name).join(', ')} to the cluster`);
 }
 
-/** An image that was pruned from the manager must not block the deploy that replaces it. */
-async function deliveries(
-  { services }: SwarmState,
-  { name: cluster, engine }: SwarmContext,
-): Promise<Delivery[]> {
-  const found = await all(services, async ({ Spec }) => {
+/** Gives hosts the images of the services, if they are new or may have missed a deploy. */
+async function catchUp(
+  hosts: readonly SwarmHost[],
+  state: SwarmState,
+  { name: cluster, engine, images }: SwarmContext,
+): Promise<void> {
+  for (const { Spec } of state.services.filter((each) => !each.Spec.Mode.GlobalJob)) {
     const { Image: name } = Spec.TaskTemplate.ContainerSpec;
-    const isGone = isShippedName(name, cluster) && (await engine.imageId(name)) === undefined;
-    return isGone || Spec.Mode.GlobalJob ? [] : [{ name, title: `the image of ${Spec.Name}` }];
-  });
-  return found.flat();
+    const running = convergenceOf(Spec, state).fresh.filter((task) => stateOf(task) === 'running');
+    const hasImage = ({ id, isMember }: SwarmHost) =>
+      Spec.Mode.Global
+        ? running.some(({ NodeID }) => NodeID === id)
+        : isMember && !excludedHosts(Spec).includes(id);
+    // An image that was pruned from the manager must not block the deploy that replaces it.
+    if (isShippedName(name, cluster) && (await engine.imageId(name)) === undefined) continue;
+    await images.deliver(
+      [{ name, title: `the image of ${Spec.Name}` }],
+      hosts.filter((host) => !hasImage(host)),
+    );
+  }
 }
 
 function requireSameArchitecture(hosts: readonly SwarmHost[], manager: SwarmHost | undefined): void {
@@ -80,10 +89,10 @@ function requireSameArchitecture(hosts: readonly SwarmHost[], manager: SwarmHost
 /**
  * Moves the nodes of a host to the others, or lets it have nodes again. Its balancer keeps running.
  *
- * @throws CliError `HOST_UNKNOWN`, `USAGE`
+ * @throws CliError `HOST_UNKNOWN`, `HOST_UNREACHABLE`, `USAGE`
  */
 export async function setHostDrained(name: string, isDrained: boolean, context: SwarmContext): Promise<void> {
-  const { engine, images } = context;
+  const { engine } = context;
   const state = await engine.state();
   const host = findHost(name, state.hosts);
   const others = state.hosts.filter((each) => each !== host && isActive(each) && !each.isDrained);
@@ -95,10 +104,20 @@ export async function setHostDrained(name: string, isDrained: boolean, context: 
       advice: 'See the hosts in `rollcall ps`.',
     });
   }
-  if (!isDrained && host.state === 'ready') await images.deliver(await deliveries(state, context), [host]);
+  if (!isDrained && host.state !== 'ready') {
+    throw new CliError('HOST_UNREACHABLE', `the host ${host.name} is ${host.state}`, {
+      advice: 'Run this command again when `rollcall ps` shows it as drained.',
+    });
+  }
+  if (!isDrained) await catchUp([host], state, context);
   // This comes first, because Swarm stops the misplaced tasks of a host whenever its labels change.
   if (host.isDrained !== isDrained) await engine.api.labelHost(host, drainedLabel(context.name), isDrained);
-  await spreadNodes(context);
+  await spreadNodes(context).catch(async (error: unknown) => {
+    // Otherwise every later deploy would try the same.
+    if (error instanceof CliError && !context.signal.aborted)
+      await engine.api.labelHost(host, drainedLabel(context.name), host.isDrained);
+    throw error;
+  });
 }
 
 /** A host that has left and joined again is listed twice. */
@@ -153,8 +172,7 @@ export async function spreadNodes(given: SwarmContext): Promise<void> {
 
 function extraTasks(spec: ServiceSpec, state: SwarmState): number {
   const { fresh, isDone } = convergenceOf(spec, state);
-  // Such a service must never have more nodes than it specifies.
-  if (!isDone || nodeSpec(spec)?.extras?.updateOrder === 'stop-first') return 0;
+  if (!isDone) return 0;
   const eligible = state.hosts.filter((host) => isActive(host) && !excludedHosts(spec).includes(host.id));
   return misplacedTasks(eligible.map(({ id }) => fresh.filter(({ NodeID }) => NodeID === id).length));
 }

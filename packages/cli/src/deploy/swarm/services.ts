@@ -93,8 +93,8 @@ const ALL_AT_ONCE = { Parallelism: 0, Order: 'start-first' } as const;
  * first new ones have been watched.
  */
 export function paced(spec: ServiceSpec, { atATime, order }: Pacing, watchMs: number): ServiceSpec {
-  const { updateOrder = 'start-first', updateParallelism } = nodeSpec(spec)?.extras ?? {};
-  const Order = order ?? updateOrder;
+  const { updateParallelism } = nodeSpec(spec)?.extras ?? {};
+  const Order = order ?? 'start-first';
   const half = Math.ceil((spec.Mode.Replicated?.Replicas ?? 0) / 2);
   const Parallelism = atATime ?? updateParallelism ?? (Order === 'stop-first' ? 1 : watchMs > 0 ? half : 0);
   return { ...spec, ...updateConfigs({ Parallelism, Order, Delay: (watchMs / 1000) * NS_PER_SECOND }) };

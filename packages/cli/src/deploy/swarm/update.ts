@@ -32,8 +32,10 @@ export async function updateServices(
         continue;
       }
       const origin = unfinishedUpdateFrom(current, before);
-      if (!origin || !isResumed(spec, current.Spec)) await engine.api.updateService(spec.Name, () => spec);
-      previous.push(origin ?? current.Spec);
+      if (needsWrite(spec, current.Spec, origin !== undefined)) {
+        await engine.api.updateService(spec.Name, () => spec);
+        previous.push(origin ?? current.Spec);
+      } else if (origin) previous.push(origin);
     }
     await verify();
   } catch (error) {
@@ -54,7 +56,8 @@ function unfinishedUpdateFrom(
   state: SwarmState,
 ): ServiceSpec | undefined {
   const revision = PreviousSpec && revisionOf(PreviousSpec.TaskTemplate);
-  if (revision === revisionOf(Spec.TaskTemplate)) return undefined;
+  const isRollback = Spec.UpdateConfig?.FailureAction === 'continue';
+  if (isRollback || revision === revisionOf(Spec.TaskTemplate)) return undefined;
   const active = state.hosts.filter((host) => host.state === 'ready').map(({ id }) => id);
   const serving = presentTasks(state).filter(
     (task) =>
@@ -71,10 +74,11 @@ function unfinishedUpdateFrom(
  *
  * @throws CliError `NOT_READY` if the spec has that update's tasks, but another number or placement
  */
-function isResumed(spec: ServiceSpec, current: ServiceSpec): boolean {
-  if (revisionOf(spec.TaskTemplate) !== revisionOf(current.TaskTemplate)) return false;
+function needsWrite(spec: ServiceSpec, current: ServiceSpec, isUpdating: boolean): boolean {
+  if (revisionOf(spec.TaskTemplate) !== revisionOf(current.TaskTemplate)) return true;
   const shape = ({ Mode, TaskTemplate }: ServiceSpec) => [Mode, TaskTemplate.Placement?.Constraints];
-  if (isDeepStrictEqual(shape(spec), shape(current))) return true;
+  if (isDeepStrictEqual(shape(spec), shape(current))) return false;
+  if (!isUpdating) return true;
   throw new CliError('NOT_READY', `Swarm is still updating ${spec.Name} for an interrupted command`, {
     advice: 'Run that command again, or `rollcall rollback`.',
   });
