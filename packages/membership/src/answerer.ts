@@ -7,6 +7,14 @@ import type { QueryEventRecord } from './wire.ts';
 /** The time that a query and its answer take on the network: one gossip interval. */
 const TRAVEL_MS = 250;
 
+/**
+ * How long a handler may take. The reserve for travel grows with the timeout, because an asker that gets no answer from
+ * a slow node retries with a longer one.
+ */
+function handlerBudgetMs(timeoutMs: number): number {
+  return Math.max(timeoutMs - Math.max(TRAVEL_MS, timeoutMs / 4), timeoutMs / 2);
+}
+
 type Respond = (payload: Uint8Array) => Promise<void>;
 type Deliver = (record: QueryEventRecord, respond: Respond) => Promise<void>;
 
@@ -49,9 +57,8 @@ export class Answerer {
       return;
     }
     const { from, nonce, limitMs, ask } = opened.content;
-    const budgetMs = Math.max(limitMs - TRAVEL_MS, limitMs / 2);
     const deadline = new AbortController();
-    const timer = setTimeout(() => deadline.abort(), budgetMs);
+    const timer = setTimeout(() => deadline.abort(), handlerBudgetMs(limitMs));
     const context = { from, signal: deadline.signal };
     const answering = async () => sealAnswer(await handler(ask, context));
     const sealed = await answering().catch((error) => sealRefusal(messageOf(error)));
