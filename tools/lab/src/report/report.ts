@@ -31,7 +31,7 @@ export async function reportOn(folder: string): Promise<string> {
     helpers: {
       file: (path: string) => text(path)?.trimEnd(),
       lines: (path: string, word: string) => linesWith(text(path) ?? '', word),
-      block: (path: string, start: string) => blockOf(text(path) ?? '', start),
+      servers: (path: string) => linesWith(blockOf(text(path) ?? '', 'backend web'), '  server '),
       blockIn: blockOf,
       shorter,
       megabytes,
