@@ -52,9 +52,8 @@ for (const part of chosen) {
     if (findings.missing?.length) throw new Error(`could not measure ${findings.missing.join('; ')}`);
   });
 }
-const about = new Map(parts.map((part) => [part.name, part.about]));
 const file = join(folder, 'benchmarks.md');
-await writeFile(file, page(await readResults(), about));
+await writeFile(file, page(await readResults(), parts));
 console.log(`Written: ${file}`);
 if (attempts.missing.length > 0) {
   console.error(`Failed or incomplete:\n  ${attempts.missing.join('\n  ')}`);

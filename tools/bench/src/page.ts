@@ -1,5 +1,5 @@
 import { markdownTable } from '@rollcall/churn';
-import type { Goal, Result } from './result.ts';
+import type { Goal, Part, Result } from './result.ts';
 
 const HEAD = `# Benchmarks
 
@@ -8,26 +8,39 @@ Each table comes from one run on one machine, so compare figures within a table,
 medians unless they are marked p99 (99th percentile).
 `;
 
+type Description = Omit<Part, 'run'>;
+
 /** The page that shows all results, in the order given. Pure. */
-export function page(results: readonly Result[], about: ReadonlyMap<string, string>): string {
+export function page(results: readonly Result[], parts: readonly Description[]): string {
   const goals = results.flatMap((result) => result.goals);
+  const [usual] = results.map(circumstances);
   return [
     HEAD,
+    ...(usual ? [`Unless a section states otherwise, it was measured on ${usual}.\n`] : []),
     ...(goals.length > 0 ? ['## Goals\n', ...goalLines(goals)] : []),
-    ...results.flatMap((result) => section(result, about.get(result.part) ?? '')),
+    ...results.flatMap((result) =>
+      section(
+        result,
+        parts.find(({ name }) => name === result.part),
+        usual,
+      ),
+    ),
   ].join('\n');
 }
 
-function section(
-  { part, at, command, machine, tables, plots, missing = [] }: Result,
-  about: string,
-): string[] {
+function circumstances({ at, machine }: Result): string {
   const { cores, memoryGiB, kernel, node, engine } = machine;
-  const on = `${cores} cores, ${memoryGiB} GiB, Linux ${kernel}, Docker ${engine}, Node ${node}`;
+  return `${at.slice(0, 10)}, with ${cores} cores, ${memoryGiB} GiB, Linux ${kernel}, Docker ${engine}, Node ${node}`;
+}
+
+function section(result: Result, description?: Description, usual?: string): string[] {
+  const { part, command, plots, missing = [] } = result;
+  const tables = description?.summarize?.(result.tables) ?? result.tables;
+  const own = circumstances(result);
   return [
     `## ${titleOf(part)}\n`,
-    `${about}\n`,
-    `\`${command}\`, ${at.slice(0, 10)}, on ${on}.\n`,
+    `${description?.about ?? ''}\n`,
+    `\`${command}\`${own === usual ? '' : `, on ${own}.`}\n`,
     ...list('**Could not be measured:**', missing),
     ...tables.flatMap((table) => [`### ${table.title}\n`, markdownTable(table), '']),
     ...plots.map(({ name, title }) => `![${title}](benchmarks/${name}.svg)\n`),

@@ -53,4 +53,6 @@ export interface Part {
   readonly name: string;
   readonly about: string;
   run(options: PartOptions): Promise<Findings>;
+  /** Selects or combines the stored tables for the page. By default, the page shows them all. */
+  summarize?(tables: Findings['tables']): Findings['tables'];
 }

@@ -17,7 +17,10 @@ const QUICK = { deploys: FULL.deploys.slice(0, 1), services: 3 };
 /** How long the commands take, and what replacing a balancer costs its clients. */
 export const cli: Part = {
   name: 'cli',
-  about: '`rollcall` with default options. Deployed nodes start in 1 s; the load is 200 POSTs per second.',
+  about:
+    '`rollcall` with default options. Deployed nodes start in 1 s; the load is 200 POSTs per second. ' +
+    'The results are in the [table of goals](#goals).',
+  summarize: () => [],
   run: async ({ quick, log }) => {
     const options = quick ? QUICK : FULL;
     const attempts = new Attempts(log);

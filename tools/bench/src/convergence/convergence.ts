@@ -25,6 +25,7 @@ export const convergence: Part = {
   about:
     'Nodes join, stop and are killed one at a time under load, over both keep-alive and new connections. ' +
     "Both setups use the same app, load and machine, and are measured from the client's side.",
+  summarize: combine,
   run: async ({ quick, log }) => {
     const courses = quick ? QUICK : FULL;
     const attempts = new Attempts(log);
@@ -85,6 +86,20 @@ function findings(found: readonly Found[]): Findings {
     ],
     goals: found.filter(({ way }) => way === rollcall.name).map(goalOf),
   };
+}
+
+/** Puts all cluster sizes in one table, so that they can be compared. */
+function combine(tables: Findings['tables']): Findings['tables'] {
+  const notes = [...new Set(tables.map(({ note }) => note))].map((note) => {
+    const sizes = tables.filter((table) => table.note === note).map(({ title }) => title);
+    return `With ${sizes.join(' and ')}: ${note}`;
+  });
+  return tables.slice(0, 1).map(({ columns }) => ({
+    title: 'By cluster size',
+    columns,
+    rows: tables.flatMap(({ title, rows }) => rows.map(([way, ...cells]) => [`${way}, ${title}`, ...cells])),
+    note: notes.join('\n\n'),
+  }));
 }
 
 function goalOf({ options, followed }: Found): Goal {

@@ -2,7 +2,7 @@ import { rounded } from '@rollcall/churn';
 import type { Part } from '../result.ts';
 import type { Stack } from './cpu-profile.ts';
 import { profileChanges, profileStarts } from './profiler.ts';
-import { type Kind, profileTables } from './tables.ts';
+import { type Kind, largestShares, profileTables } from './tables.ts';
 import { isWaiting } from './where.ts';
 
 const FULL = { starts: 10, servers: 10_000, rounds: 10 };
@@ -13,7 +13,9 @@ export const profile: Part = {
   name: 'profile',
   about:
     'CPU profiles of the slowest operations, sampled by V8 every half millisecond. ' +
-    "Time in Node's own code is attributed to the calling function, and time in bundled code to the package that bundles it.",
+    "Time in Node's own code is attributed to the calling function, and time in bundled code to the package that bundles it. " +
+    'The [raw figures](benchmarks/profile.json) also list shares below 2% and the slowest functions.',
+  summarize: largestShares,
   run: async ({ quick, log }) => {
     const { starts, servers, rounds } = quick ? QUICK : FULL;
     log(`${starts} web nodes start`);

@@ -49,6 +49,16 @@ export function profileTables({ title, kinds, note }: Profiled): Findings['table
   ];
 }
 
+/** Keeps the packages that take at least 2% of the time, and omits the tables of functions. */
+export function largestShares(tables: Findings['tables']): Findings['tables'] {
+  return tables
+    .filter(({ columns }) => columns[0] === 'where')
+    .map((table) => ({
+      ...table,
+      rows: table.rows.filter((row) => Number.parseFloat(String(row.at(-1))) >= 2),
+    }));
+}
+
 function usOf(stacks: readonly Stack[]): number {
   return stacks.reduce((sum, { us }) => sum + us, 0);
 }
