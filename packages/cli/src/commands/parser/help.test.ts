@@ -4,7 +4,7 @@ import type { Host } from '../../host.ts';
 import { EXIT } from '../../model/errors.ts';
 import type { HelpEntry, HelpPage } from '../../output/help-text.ts';
 import { COMMAND } from '../../output/text.ts';
-import { commands } from '../index.ts';
+import { commandGroups, commands } from '../index.ts';
 import { commandName } from './command.ts';
 import { commandHelp, mainHelp } from './help.ts';
 import { parseCommandLine } from './parse.ts';
@@ -62,15 +62,6 @@ describe.each(commands.map((command) => [commandName(command), command] as const
   });
 });
 
-const EXIT_MEANINGS: Readonly<Record<keyof typeof EXIT, string>> = {
-  done: 'Success',
-  failed: 'The command failed; the message ends with an [error code](errors.md)',
-  usage: 'Invalid command line',
-  noEngine: 'No Docker engine is reachable',
-  bug: 'Internal error',
-  interrupted: 'Interrupted by Ctrl-C or SIGTERM',
-};
-
 function markdownTable(heading: string, rows: readonly (readonly [string, string])[]): string {
   const lines = [[heading, 'Description'], ['---', '---'], ...rows];
   return lines
@@ -92,24 +83,44 @@ function entryTable(heading: string, entries: readonly HelpEntry[]): string {
 
 const isSame = (one: HelpEntry) => (other: HelpEntry) => one.term === other.term && one.text === other.text;
 
-/** The options that at least four commands have. The reference describes them once. */
-const sharedOptions = commands
+const optionName = ({ term }: HelpEntry) => /--[a-z-]+/.exec(term)?.[0];
+
+/** The options that several commands have. The reference describes them once. */
+const repeatedOptions = commands
   .flatMap((command) => commandHelp(command).sections.flatMap(({ entries }) => entries))
+  .filter(optionName)
   .filter(
-    (entry, index, all) => all.findIndex(isSame(entry)) === index && all.filter(isSame(entry)).length >= 4,
+    (entry, index, all) => all.findIndex(isSame(entry)) === index && all.filter(isSame(entry)).length >= 3,
   );
+const clusterOptions = repeatedOptions.filter(({ term }) => /--(cluster|file) /.test(term));
+const sharedOptions = repeatedOptions.filter((entry) => !clusterOptions.includes(entry));
+
+/** An option that only removes a value of a repeatable option needs no row of its own. */
+function optionBlocks(heading: string, entries: readonly HelpEntry[]): string[] {
+  const lists = [...entries, ...sharedOptions].filter(({ text }) => text.includes('[repeatable]'));
+  const removals = entries.filter((entry) =>
+    lists.some((list) => optionName(entry) === `${optionName(list)}-rm`),
+  );
+  const table = entryTable(
+    heading,
+    entries.filter((entry) => !removals.includes(entry)),
+  );
+  const terms = removals.map(({ term }) => `\`${term}\``);
+  return terms.length > 0 ? [table, `To remove a value [repeatable]: ${terms.join(', ')}`] : [table];
+}
 
 function markdownPage({ usage, paragraphs, sections, examples }: HelpPage): string[] {
-  const isShared = (entry: HelpEntry) => sharedOptions.some(isSame(entry));
-  const shared = sections.flatMap(({ entries }) => entries.filter(isShared));
-  const names = shared.map(({ term }) => `\`${/--[a-z-]+/.exec(term)?.[0]}\``);
+  const shared = sections.flatMap(({ entries }) =>
+    entries.filter((entry) => sharedOptions.some(isSame(entry))),
+  );
+  const names = shared.map((entry) => `\`${optionName(entry)}\``);
   return [
     `\`${usage}\``,
     ...paragraphs.map(prose),
     ['```sh', ...examples.map(([comment, line]) => `# ${comment}\n${line}`), '```'].join('\n'),
     ...sections.flatMap(({ heading, entries }) => {
-      const own = entries.filter((entry) => !isShared(entry));
-      return own.length > 0 ? entryTable(heading, own) : [];
+      const own = entries.filter((entry) => !repeatedOptions.some(isSame(entry)));
+      return own.length > 0 ? optionBlocks(heading, own) : [];
     }),
     ...(names.length > 0 ? [`[Shared options](#shared-options): ${names.join(', ')}`] : []),
   ];
@@ -117,27 +128,31 @@ function markdownPage({ usage, paragraphs, sections, examples }: HelpPage): stri
 
 it('docs/reference/cli.md matches the command definitions', async () => {
   const names = commands.map(commandName);
-  const link = (term: string) => (names.includes(term) ? `[\`${term}\`](#rollcall-${term})` : `\`${term}\``);
-  const entries = mainHelp().sections.flatMap((section) => section.entries);
-  const exitCodes = Object.entries(EXIT_MEANINGS).map(
-    ([name, meaning]) => [`${EXIT[name as keyof typeof EXIT]}`, meaning] as const,
+  const link = (name: string) => `[\`${name}\`](#rollcall-${name})`;
+  const index = Object.entries(commandGroups).map(
+    ([heading, group]) => `- ${heading}: ${group.map(commandName).map(link).join(', ')}`,
   );
+  const withoutPage = mainHelp()
+    .sections.flatMap(({ entries }) => entries)
+    .filter(({ term }) => !names.includes(term));
+
+  const withoutCluster = commands
+    .filter((command) => !('cluster' in command.options))
+    .map((command) => `\`${commandName(command)}\``);
   const blocks = [
     '# CLI reference',
     '<!-- Generated. To update it, run: npx vitest run --project unit packages/cli/src/commands/parser --update -->',
-    markdownTable(
-      'Command',
-      entries.map(({ term, text }) => [link(term), text]),
-    ),
-    'Results go to stdout. Progress, warnings and errors go to stderr.',
+    index.join('\n'),
+    entryTable('Built-in', withoutPage),
+    'Results go to stdout. Progress, warnings and errors go to stderr. See also the [exit codes](errors.md#cli-exit-codes).',
+    `Every command except ${new Intl.ListFormat('en-GB').format(withoutCluster)} accepts these options, although \`-f\` means \`--follow\` in \`logs\`:`,
+    entryTable('Option', clusterOptions),
     ...commands.flatMap((command) => [
       `## rollcall ${commandName(command)}`,
       ...markdownPage(commandHelp(command)),
     ]),
     '## Shared options',
     entryTable('Option', sharedOptions),
-    '## Exit codes',
-    markdownTable('Code', exitCodes),
   ];
   await expect(`${blocks.join('\n\n')}\n`).toMatchFileSnapshot('../../../../../docs/reference/cli.md');
 });
