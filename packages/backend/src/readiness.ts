@@ -27,7 +27,7 @@ const SHARE_OF_TIME_WAITED = 0.005;
 const MAX_STARTING_MS = 250;
 
 /** A node's problem until its first check has ended. Swarm stops a task's predecessor as soon as there is none. */
-export const NOT_CHECKED = 'the app is not ready: its first check has not ended';
+export const NOT_CHECKED = 'the app is not ready: its first check has not finished';
 
 export function notReadyYet(now: number): Readiness {
   return { ready: false, since: now, failures: 0 };

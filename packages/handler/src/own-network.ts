@@ -59,7 +59,7 @@ export async function addressTowards(
   if (address !== undefined) return address;
   throw new HandlerError(
     'BAD_CONFIGURATION',
-    `this container has several networks and cannot tell which one the cluster uses: within ${limitMs / 1000} s, ${seeds.join(', ')} (ROLLCALL_JOIN) did not resolve to another container. Start another node, or set ROLLCALL_ADVERTISE to the address at which the other nodes can reach this container`,
+    `this container has several networks and cannot determine which one the cluster uses: within ${limitMs / 1000} s, ${seeds.join(', ')} (ROLLCALL_JOIN) did not resolve to another container. Start another node, or set ROLLCALL_ADVERTISE to the address at which the other nodes can reach this container`,
   );
 }
 

@@ -104,7 +104,7 @@ const definitions = [
   {
     name: 'forward-auth',
     examples: ['login/verify'],
-    description: 'Asks another service whether to allow each request.',
+    description: 'Delegates the authorization of each request to another service.',
     ...authEndpoint,
     explain: (endpoint) => `${endpoint} decides whether the request is allowed`,
     guard: 'access',

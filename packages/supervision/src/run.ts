@@ -35,7 +35,7 @@ export function runScript(service: Service, output: Output): string {
 export function checkScript(service: Service, command: readonly string[]): string {
   const lines = [
     SCRIPT,
-    `# Ends with 0 when the service ${service.name} is ready.`,
+    `# Exits with 0 when the service ${service.name} is ready.`,
     'redirfd -w 1 /dev/null',
     'fdmove -c 2 1',
     inContainer({ directory: service.directory }, command),

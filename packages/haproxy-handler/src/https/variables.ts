@@ -14,7 +14,7 @@ export const httpsVariables = {
   }),
   httpsHosts: parsed<HostRules | undefined>({
     name: 'ROLLCALL_HTTPS_HOSTS',
-    about: 'Restrict certificates to these hosts; *.example.com allows every routed host below that domain',
+    about: 'Restrict certificates to these hosts; *.example.com allows every routed subdomain',
     fallback: undefined,
     allowed: 'hosts, such as shop.example.com or *.example.com, separated by commas',
     parse: parseHostRules,
