@@ -4,6 +4,7 @@ import type { ContextFile } from '@rollcall/images';
 import type { BuildOptions, OutputFile, Plugin } from 'esbuild';
 import { ImageBuilderError } from './errors.ts';
 import { readPackageJson } from './image-project.ts';
+import { leanDockerClient } from './lean-docker-client.ts';
 
 type Files = Map<string, ContextFile>;
 
@@ -46,16 +47,14 @@ export async function bundleRole(folder: string, modules: readonly string[]): Pr
 export async function bundleProgram(folder: string): Promise<Files> {
   const { name } = await readPackageJson(folder);
   const entryPoints = (await builtEntryPoints(folder, name)).filter((path) => basename(path) === 'main.js');
-  return await bundle(entryPoints, OPTIONAL_PARTS, '.', {
+  return await bundle(entryPoints, [], '.', {
+    plugins: [plainBuiltins, leanDockerClient],
     chunkNames: '[name]-[hash]',
     // What CommonJS packages have, and ES modules do not.
     define: { __dirname: 'programFolder' },
     banner: { js: `${requireBanner} const programFolder = import.meta.dirname;` },
   });
 }
-
-/** Compiled parts of the Docker client, which it does without. */
-const OPTIONAL_PARTS = ['*.node', 'cpu-features'];
 
 async function builtEntryPoints(folder: string, name: string): Promise<string[]> {
   const dist = join(folder, 'dist');
