@@ -233,9 +233,13 @@ export class Balancer implements RunningRole {
     this.#reportStatus();
     clearTimeout(this.#nextPoll);
     if (this.#isStopping) return state;
+    // The pause doubles while a new server gets no request, because its service may have no traffic.
+    const waitedMs = gate?.isOpen === false ? 0 : history.expectingForMs;
     if (state.problem !== undefined) this.#reconcileIn(RETRY_MS);
-    else if (history.isExpecting || gate?.isOpen === false)
-      this.#reconcileIn(Math.max(FIRST_REQUEST_POLL_MS, PAUSE_PER_DURATION * (steadyNow() - startedAt)));
+    else if (waitedMs !== undefined)
+      this.#reconcileIn(
+        Math.max(FIRST_REQUEST_POLL_MS, waitedMs, PAUSE_PER_DURATION * (steadyNow() - startedAt)),
+      );
     return state;
   }
 

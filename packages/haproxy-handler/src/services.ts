@@ -1,6 +1,9 @@
 import { drainingStop } from '@rollcall/handler';
-import { defineService, type Service } from '@rollcall/supervision';
+import { defineService, PROGRAMS, type Service } from '@rollcall/supervision';
 import { CONFIGURATION_FILE, HOLDER_LIST, MASTER_SOCKET, UP_TO_DATE_MARK } from './paths.ts';
+
+/** BusyBox has these commands built in. An execline loop would start three programs in each round. */
+const UNTIL_CONFIGURED = `until test -e ${UP_TO_DATE_MARK} -a -s ${CONFIGURATION_FILE}; do usleep 20000; done`;
 
 /** The services of a balancer, in addition to Serf and the handler. */
 export const services: readonly Service[] = [
@@ -9,7 +12,7 @@ export const services: readonly Service[] = [
     command: [
       '/usr/bin/execlineb',
       '-Pc',
-      `foreground { loopwhilex if { eltest ! -e ${UP_TO_DATE_MARK} -o ! -s ${CONFIGURATION_FILE} } sleep 0.02 }
+      `foreground { ${PROGRAMS}/busybox sh -c "${UNTIL_CONFIGURED}" }
       take-ports ${HOLDER_LIST}
       /usr/sbin/haproxy -W -S ${MASTER_SOCKET},mode,600 -f ${CONFIGURATION_FILE}`,
     ],

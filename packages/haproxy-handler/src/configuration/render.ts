@@ -93,8 +93,12 @@ server {{name}} {{place}} check inter 1s fastinter 500ms downinter 500ms rise 1 
 {{/each}}
 `;
 
-/** Replaces the servers for the fingerprint, and shows which backends the template has. */
-const SERVERS_MARK = '# servers of {{backend}}\n';
+/** For the fingerprint, a comment replaces the servers. It also shows which backends the template has. */
+const SERVERS_OR_MARK = `{{#if @root.omitServers}}
+# servers of {{backend}}
+{{else}}
+${SERVERS}{{/if}}
+`;
 
 /** Each needs some 8 MB and what its connections need. */
 const OLD_PROCESSES_MAX = 50;
@@ -129,6 +133,8 @@ interface TemplateValues
   readonly httpsPort: number;
   readonly statsPort: number;
   readonly serverStateFile: string;
+  /** Only for the partial `servers`. */
+  readonly omitServers: boolean;
 }
 
 /** A service's backend: of `web` at the top of a template, of each service in `{{#each services}}`. */
@@ -164,14 +170,14 @@ export function makeConfiguration(
   const names = [...values.sections].sort();
   const all = templateValues(values, names);
   const compiled = compile(template);
-  const body = compiled.whole.render(all);
+  const body = compiled.render(all);
   if (!/^(backend|listen)\s+web\b/m.test(body)) {
     throw new BalancerError(
       'BACKEND_MISSING',
       `The configuration generated from ${file} has no backend "web"`,
     );
   }
-  const withoutServers = compiled.withoutServers.render(all);
+  const withoutServers = compiled.render({ ...all, omitServers: true });
   const fingerprint = createHash('sha256')
     .update(withHeldPorts(withoutServers, heldPorts))
     .digest('hex')
@@ -211,7 +217,7 @@ export function addArguments(
   const ownSection = `backend ${server.backend}\n${serverLines.render({ servers: servers.map(serverValues) })}`;
   // A template may give its servers other names.
   const words =
-    serverWords(compile(template).whole.render(values), server) ?? serverWords(ownSection, server) ?? [];
+    serverWords(compile(template).render(values), server) ?? serverWords(ownSection, server) ?? [];
   return words.map((word) => word.replace(/[\\ ;]/g, '\\$&')).join(' ');
 }
 
@@ -279,6 +285,7 @@ function templateValues(
     httpsPort: HTTPS_PORT,
     statsPort: STATS_PORT,
     serverStateFile: SERVER_STATE_FILE,
+    omitServers: false,
   };
 }
 
@@ -306,10 +313,7 @@ function serverValues({ name, backend, address, port, weight, mode, protocol }: 
   };
 }
 
-interface CompiledTemplate extends TemplateSource {
-  readonly whole: Template<TemplateValues>;
-  readonly withoutServers: Template<TemplateValues>;
-}
+type CompiledTemplate = TemplateSource & Template<TemplateValues>;
 
 /**
  * The last two, as one that is refused is tried beside the one in use. To compile takes far longer than to render,
@@ -320,9 +324,8 @@ let lastCompiled: readonly CompiledTemplate[] = [];
 function compile({ file, text }: TemplateSource): CompiledTemplate {
   const known = lastCompiled.find((each) => each.file === file && each.text === text);
   if (known) return known;
-  const withServers = (servers: string) =>
-    compileTemplate<TemplateValues>(text, { file, escape: escapeHaproxy, partials: { servers } });
-  const compiled = { file, text, whole: withServers(SERVERS), withoutServers: withServers(SERVERS_MARK) };
+  const options = { file, escape: escapeHaproxy, partials: { servers: SERVERS_OR_MARK } };
+  const compiled = { file, text, ...compileTemplate<TemplateValues>(text, options) };
   lastCompiled = [compiled, ...lastCompiled].slice(0, 2);
   return compiled;
 }

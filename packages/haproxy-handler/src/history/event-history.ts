@@ -63,9 +63,9 @@ export class EventHistory {
     return Object.fromEntries(this.#entries);
   }
 
-  /** A first request is expected, which only HAProxy's counters show. */
-  get isExpecting(): boolean {
-    return this.#traffic.isExpecting(steadyNow());
+  /** How long a first request has been expected, which only HAProxy's counters show; undefined if none is. */
+  get expectingForMs(): number | undefined {
+    return this.#traffic.expectingForMs(steadyNow());
   }
 
   record(event: NodeEvent): void {

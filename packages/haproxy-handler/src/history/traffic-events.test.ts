@@ -40,10 +40,12 @@ it('another process of HAProxy counts from zero', () => {
 });
 
 it('a first request is expected for a while', () => {
-  expect(traffic.isExpecting(0)).toBe(false);
+  expect(traffic.expectingForMs(0)).toBeUndefined();
   traffic.expectFirstRequest('s1', 0);
-  expect(traffic.isExpecting(2_999)).toBe(true);
-  expect(traffic.isExpecting(3_000)).toBe(false);
+  expect(traffic.expectingForMs(2_999)).toBe(2_999);
+  expect(traffic.expectingForMs(3_000)).toBeUndefined();
+  traffic.expectFirstRequest('s2', 2_000);
+  expect(traffic.expectingForMs(2_500)).toBe(500);
 });
 
 it('a drained node is reported once, and again after it was back in rotation', () => {

@@ -26,9 +26,13 @@ export class TrafficEvents {
     this.#expected.set(node, { since: now });
   }
 
-  /** A first request may come at any moment. */
-  isExpecting(now: number): boolean {
-    return [...this.#expected.values()].some(({ since }) => now - since < EXPECTED_MS);
+  /** How long the newest node has been waiting for its first request; undefined if none is expected any more. */
+  expectingForMs(now: number): number | undefined {
+    const shortest = [...this.#expected.values()].reduce(
+      (ms, { since }) => Math.min(ms, now - since),
+      EXPECTED_MS,
+    );
+    return shortest < EXPECTED_MS ? shortest : undefined;
   }
 
   read(servers: readonly RegisteredServer[], current: HaproxyState): NodeEvent[] {
