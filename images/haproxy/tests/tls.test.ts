@@ -1,3 +1,5 @@
+import { once } from 'node:events';
+import { Agent, get } from 'node:https';
 import { connect as connectTcp } from 'node:net';
 import { Duplex } from 'node:stream';
 import { connect, type TLSSocket } from 'node:tls';
@@ -83,6 +85,20 @@ it('all other hosts are still served over HTTPS, with HSTS', async () => {
   expect(issuer).toBe('Rollcall local CA');
   expect(text).toMatch(/strict-transport-security: max-age=3600/i);
   expect(text).toMatch(/x-backend-ip/);
+});
+
+it.each(['TLSv1.2', 'TLSv1.3'] as const)('a %s session is resumed', async (maxVersion) => {
+  await untilAnswered(443, 'site.localhost', 'site');
+  // The agent keeps the session, but not the connection.
+  const agent = new Agent({ maxVersion, servername: 'site.localhost', rejectUnauthorized: false });
+  const isResumed = async () => {
+    const request = get({ host: '127.0.0.1', port: ha.container.port(443), agent });
+    const [response] = await once(request, 'response');
+    const isReused = response.socket.isSessionReused();
+    await once(response.resume(), 'end');
+    return isReused;
+  };
+  expect([await isResumed(), await isResumed()]).toEqual([false, true]);
 });
 
 it('an app may speak HTTPS itself, with any certificate', async () => {
