@@ -1,9 +1,20 @@
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { Stage, until, withPackages } from '@rollcall/testkit';
+import { POSTGRESQL, Stage, until, withPackages } from '@rollcall/testkit';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { appImage, ClusterUnderTest } from './cluster-under-test.ts';
+import { ClusterUnderTest } from './cluster-under-test.ts';
 import { mostAtOnce } from './running-at-once.ts';
+
+/** It has a health check, because PostgreSQL opens its port before it accepts sessions. */
+const POSTGRES = `${POSTGRESQL}
+ENV PATH=/usr/lib/postgresql/17/bin:/usr/bin PGDATA=/pgdata
+RUN install -d -o postgres -g postgres -m 700 $PGDATA /var/run/postgresql
+USER postgres
+EXPOSE 5432
+STOPSIGNAL SIGINT
+HEALTHCHECK CMD ["pg_isready", "--host", "127.0.0.1"]
+CMD test -e $PGDATA/PG_VERSION || { initdb --no-sync && echo 'host all all all trust' >> $PGDATA/pg_hba.conf; } \\
+  && exec postgres -h '*' $OPTIONS`;
 
 const REDIS = `${withPackages(['redis-server'], 'rollcall/debian:trixie')}
 VOLUME /data/
@@ -21,10 +32,10 @@ beforeAll(async () => {
   stage = await Stage.open('data');
   cluster = await ClusterUnderTest.open(stage);
   [images.postgres, images.redis] = await Promise.all([
-    appImage(stage, 'postgres'),
+    stage.image('postgres', POSTGRES),
     stage.image('redis', REDIS),
   ]);
-  stage.ownImage(`${images.redis}:node`);
+  for (const image of Object.values(images)) stage.ownImage(`${image}:node`);
 });
 
 afterAll(async () => {

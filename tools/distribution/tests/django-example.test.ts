@@ -1,7 +1,15 @@
 /** The Django example, from a clean checkout to a server that has only Docker and sshd, and through its bad days. */
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
-import { AcmeServer, copyExample, outerEnvironment, Stage, until, withPackages } from '@rollcall/testkit';
+import {
+  AcmeServer,
+  copyExample,
+  outerEnvironment,
+  POSTGRESQL,
+  Stage,
+  until,
+  withPackages,
+} from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { dockerCommand, dockerTool } from './docker-tool.ts';
 import { GuestbookClient } from './guestbook-client.ts';
@@ -31,16 +39,8 @@ const PYTHON = `${withPackages(['gunicorn', 'python3-django', 'python3-psycopg']
 RUN cd /usr/lib/python3/dist-packages/django && rm -r contrib && find conf/locale -name '*.po' -delete
 ${only('/usr/bin/python3* /usr/bin/gunicorn /usr/lib/python3* /usr/lib/*/libpq.so* /usr/sbin/ldconfig')}`;
 
-const POSTGRES_LIBRARIES = ['libicu76', 'libpq5', 'libreadline8t64', 'libxml2'];
-
-/**
- * Stands in for the official PostgreSQL image, with the same data directory and password variable. The packages are only
- * unpacked, because they depend on LLVM and Perl.
- */
-const POSTGRES = `${withPackages(POSTGRES_LIBRARIES, DEBIAN)}
-RUN get='apt-get download postgresql-17 postgresql-client-17'; $get || { apt-get update && $get; }
-RUN for file in *.deb; do dpkg-deb --extract $file /; done && rm -r /usr/lib/postgresql/17/lib/bitcode /usr/lib/postgresql/17/lib/llvmjit* \\
-  && useradd postgres
+/** Stands in for the official PostgreSQL image, with the same data directory and password variable. */
+const POSTGRES = `${POSTGRESQL}
 ${only('/usr/lib/postgresql /usr/share/postgresql /usr/bin/printenv /usr/bin/locale /usr/bin/install')}
 ENV PATH=/usr/lib/postgresql/17/bin:/usr/bin PGDATA=/var/lib/postgresql/data
 RUN install -d -o postgres -g postgres -m 700 $PGDATA /var/run/postgresql

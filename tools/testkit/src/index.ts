@@ -13,7 +13,7 @@ export { threeFreePorts } from './free-ports.ts';
 export { collectorImage, LogCollector } from './log-collector.ts';
 export type { ContainerOptions } from './options.ts';
 export { outerEnvironment } from './outer-environment.ts';
-export { CHROMIUM, withPackages } from './packages.ts';
+export { CHROMIUM, POSTGRESQL, withPackages } from './packages.ts';
 export { type Answer, type RequestOptions, request } from './request.ts';
 export { Stage } from './stage.ts';
 export { type UntilOptions, until } from './until.ts';

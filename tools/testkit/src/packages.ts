@@ -1,6 +1,12 @@
 const INSTALL = 'DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends';
-/** apt's parsed lists are kept, because parsing them again takes longer than most installations. */
-const UPDATE = `echo 'Dir::Cache::srcpkgcache "srcpkgcache.bin"; Acquire::Retries "5";' > /etc/apt/apt.conf.d/zz-tests && apt-get update`;
+const APT_SETTINGS = [
+  // Parsing the lists again takes longer than most installations.
+  'Dir::Cache::srcpkgcache "srcpkgcache.bin";',
+  'Acquire::Retries "5";',
+  'DPkg::Options:: "--force-unsafe-io";',
+].join(' ');
+/** debconf's hook unpacks every package once more, to find questions that nobody answers. */
+const UPDATE = `cd /etc/apt/apt.conf.d && rm -f 70debconf && echo '${APT_SETTINGS}' > zz-tests && apt-get update`;
 
 /**
  * The start of a Dockerfile that installs Debian packages. All such images share the layer with apt's lists.
@@ -15,3 +21,10 @@ export function withPackages(packages: readonly string[], from = 'rollcall/os'):
 
 /** A Dockerfile for the browser. The tests and the lab share it, because the installation is slow. */
 export const CHROMIUM = withPackages(['chromium', 'fonts-dejavu-core']);
+
+/** The start of a Dockerfile with PostgreSQL 17. Its packages are only unpacked, because they depend on LLVM and Perl. */
+export const POSTGRESQL = `${withPackages(['libicu76', 'libpq5', 'libreadline8t64', 'libxml2'], 'rollcall/debian:trixie')}
+RUN get='apt-get download postgresql-17 postgresql-client-17'; $get || { apt-get update && $get; }
+RUN for file in *.deb; do dpkg-deb --extract $file /; done && rm -r /usr/lib/postgresql/17/lib/bitcode /usr/lib/postgresql/17/lib/llvmjit* \\
+  && useradd postgres
+`;
