@@ -20,13 +20,12 @@ export default defineConfig({
   test: {
     projects: testProjects(path('.')),
     globalSetup: path('tools/workspace/src/test-folder.js'),
-    setupFiles: path('tools/workspace/src/fresh-modules.js'),
     // Nx asks for colours, which processes that tests start would take for theirs.
     env: { FORCE_COLOR: '0' },
     // A limit for what hangs, not a measure: containers start and stop in these tests.
     testTimeout: 600_000,
     hookTimeout: 600_000,
-    // A process for each file costs more than most files' tests: they share a few, and get their modules anew.
+    // A process for each file costs more than most files' tests, so they share a few.
     isolate: false,
     // The results of the run before would change the order of files.
     cache: false,

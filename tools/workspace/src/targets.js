@@ -98,7 +98,11 @@ function buildCommand(root) {
   return {
     ...target,
     command: `${command} && cd ../.. && node tools/image-builder/dist/main.js program`,
-    inputs: [...inputs, '^production', '{workspaceRoot}/tools/image-builder/src/{bundle,lean-docker-client,program}.ts'],
+    inputs: [
+      ...inputs,
+      '^production',
+      '{workspaceRoot}/tools/image-builder/src/{bundle,lean-docker-client,program}.ts',
+    ],
     outputs: [...outputs, '{projectRoot}/dist/program'],
     dependsOn: [
       {

@@ -3,16 +3,27 @@ import { join } from 'node:path';
 import { dependenciesIn, lineage } from './lineage.js';
 
 /**
- * How many test files of each group run at once, chosen for two cores. Unit tests only compute. Tests on the engine
- * also wait for gossip, health checks and downloads, so two more files use the idle time. Still more would only slow the
- * nodes down, until they miss each other's probes.
+ * The groups run one after the other, each with as many files at once as suit two cores. More would not be faster:
+ * load generators, health checks and polling cost CPU time for as long as a test takes.
  */
-const WORKERS = /** @type {const} */ ([2, 4]);
+const GROUPS = {
+  /** These only compute. */
+  unit: { maxWorkers: 2, sequence: { groupOrder: 0 } },
+  /** Each of these keeps more than one core busy. */
+  hosts: { maxWorkers: 2, sequence: { groupOrder: 1 } },
+  /** These often wait for gossip, health checks and downloads. */
+  engine: { maxWorkers: 4, sequence: { groupOrder: 2 } },
+};
+
+/** The tests that run whole clusters on engines in containers. */
+const HOSTS = [
+  'tools/distribution/tests/{containerd-store,django-example,install,stack,swarm-deploy}.test.ts',
+];
 
 /**
- * The projects of vitest: `unit` needs no build, `engine` needs the images, and each image has its own. An image also
- * runs the contract tests of its ancestors, which get the image under test and the files with its promises. `long`
- * takes too long for CI, and runs only on request.
+ * The projects of vitest: `unit` needs no build, `hosts` and `engine` need the images, and each image has its own. An
+ * image also runs the contract tests of its ancestors, which get the image under test and the files with its promises.
+ * `long` takes too long for CI, and runs only on request.
  *
  * @param {string} workspace
  * @returns {import('vitest/config').TestProjectInlineConfiguration[]}
@@ -22,9 +33,15 @@ export function testProjects(workspace) {
     existsSync(join(workspace, 'images', name, 'tests')),
   );
   return [
-    project('unit', 0, ['{packages,tools}/*/src/**/*.test.ts']),
-    project('engine', 1, ['{packages,tools}/*/tests/**/*.test.ts']),
-    ...(process.argv.includes('--project=long') ? [project('long', 1, ['tools/*/tests/*.long.ts'])] : []),
+    project('unit', 'unit', {
+      include: ['{packages,tools}/*/src/**/*.test.ts'],
+      setupFiles: join(workspace, 'tools/workspace/src/fresh-modules.js'),
+    }),
+    project('hosts', 'hosts', { include: HOSTS }),
+    project('engine', 'engine', { include: ['{packages,tools}/*/tests/**/*.test.ts'], exclude: HOSTS }),
+    ...(process.argv.includes('--project=long')
+      ? [project('long', 'hosts', { include: ['tools/*/tests/*.long.ts'] })]
+      : []),
     ...images.map((name) => {
       const family = lineage(`images/${name}`, dependenciesIn(workspace));
       const include = [
@@ -32,22 +49,17 @@ export function testProjects(workspace) {
         ...family.map((root) => `${root}/tests/contract/*.test.ts`),
       ];
       const promises = family.map((root) => join(workspace, root, 'tests/promises.ts')).filter(existsSync);
-      return project(name, 1, include, { image: `rollcall/${name}`, promises });
+      return project(name, 'engine', { include, provide: { image: `rollcall/${name}`, promises } });
     }),
   ];
 }
 
 /**
  * @param {string} name
- * @param {0 | 1} groupOrder projects with the same one run at the same time
- * @param {string[]} include
- * @param {{ image: string, promises: string[] }} [provide]
+ * @param {keyof typeof GROUPS} group
+ * @param {import('vitest/node').ProjectConfig} options
  * @returns {import('vitest/config').TestProjectInlineConfiguration}
  */
-function project(name, groupOrder, include, provide) {
-  const maxWorkers = WORKERS[groupOrder];
-  return {
-    extends: true,
-    test: { name, include, maxWorkers, sequence: { groupOrder }, ...(provide && { provide }) },
-  };
+function project(name, group, options) {
+  return { extends: true, test: { name, ...GROUPS[group], ...options } };
 }
