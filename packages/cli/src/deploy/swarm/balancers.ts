@@ -5,7 +5,7 @@ import { portHolderOptions } from '../../engine/balancer-ports.ts';
 import type { SwarmState } from '../../engine/swarm/api.ts';
 import type { ServiceSpec } from '../../engine/swarm/objects.ts';
 import { withPlacement } from '../../engine/swarm/placement.ts';
-import { holderTemplate, hostPorts as publishedPorts } from '../../engine/swarm/task-template.ts';
+import { endpointPorts, holderTemplate } from '../../engine/swarm/task-template.ts';
 import { labelOf } from '../../engine/swarm/tasks.ts';
 import { type DesiredContainer, type HostPort, liveBalancers } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
@@ -27,7 +27,7 @@ export async function applyBalancers(desired: NodeImage, context: SwarmContext):
   const before = await context.engine.state();
   const current = findService(before, context.name, BALANCERS);
   const isChanged = !isUpToDate(current, desired);
-  const spec = isChanged || !current ? await balancerService(desired, before, context) : current.Spec;
+  const spec = isChanged ? await balancerService(desired, before, context) : current.Spec;
   const balancer = { ...desired, node: BALANCERS, role: 'balancer' } as const;
   const ports = desired.spec.published ? hostPorts(desired.spec.published) : [];
   const [clientPorts, statsPort] = [ports.slice(0, -1), ports.at(-1)];
@@ -103,7 +103,7 @@ async function openPorts(
     const current = findService(before, name, service);
     if (current) return current.Spec;
     const options = portHolderOptions(name, port, (await engine.defaultsFor(balancer)).log);
-    const base = serviceBase(name, service, publishedPorts(options.HostConfig.PortBindings));
+    const base = serviceBase(name, service, endpointPorts(options.HostConfig.PortBindings));
     const template = holderTemplate(options, TaskTemplate.ContainerSpec.Image);
     const spec = withPlacement({ ...base, TaskTemplate: template, Mode: { Global: {} } }, name, []);
     await engine.api.createService(spec);

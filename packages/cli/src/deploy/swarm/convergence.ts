@@ -5,7 +5,7 @@ import { excludedHosts } from '../../engine/swarm/placement.ts';
 import { hasFailed, isWanted, presentTasks, revisionOf } from '../../engine/swarm/tasks.ts';
 import { isActive } from '../../model/swarm.ts';
 
-export interface Convergence {
+export interface TaskConvergence {
   /** The tasks that match the spec and are meant to run. */
   readonly fresh: readonly Task[];
   /** The tasks that still have to stop. */
@@ -17,7 +17,7 @@ export interface Convergence {
   readonly isDone: boolean;
 }
 
-export function convergenceOf(spec: ServiceSpec, state: SwarmState): Convergence {
+export function convergenceOf(spec: ServiceSpec, state: SwarmState): TaskConvergence {
   const service = state.services.find(({ Spec }) => Spec.Name === spec.Name);
   const revision = revisionOf(spec.TaskTemplate);
   const hasRevision = ({ Spec }: Task) => revisionOf(Spec) === revision;

@@ -3,7 +3,7 @@ import { createOptions } from '../../engine/create-options.ts';
 import type { SwarmState } from '../../engine/swarm/api.ts';
 import type { Service, ServiceSpec, TaskTemplate, UpdateConfig } from '../../engine/swarm/objects.ts';
 import { excludedHosts, withPlacement } from '../../engine/swarm/placement.ts';
-import { hostPorts, NS_PER_SECOND, nodeTemplate } from '../../engine/swarm/task-template.ts';
+import { endpointPorts, NS_PER_SECOND, nodeTemplate } from '../../engine/swarm/task-template.ts';
 import { IMAGE_LABEL, labelOf } from '../../engine/swarm/tasks.ts';
 import { type DesiredContainer, differences, type Spec } from '../../model/container.ts';
 import { WATCH_SECONDS } from '../../model/defaults.ts';
@@ -146,6 +146,6 @@ async function buildTemplate(
   const secrets = await taskSecrets(spec, context);
   return {
     template: nodeTemplate({ cluster, container, options, image: image.name, ...secrets, volumes, aliases }),
-    ports: hostPorts(options.HostConfig.PortBindings),
+    ports: endpointPorts(options.HostConfig.PortBindings),
   };
 }

@@ -33,7 +33,7 @@ export async function updateServices(
       }
       const origin = unfinishedUpdateFrom(current, before);
       if (needsWrite(spec, current.Spec, origin !== undefined)) {
-        await engine.api.updateService(spec.Name, () => spec);
+        await engine.api.updateService(spec);
         previous.push(origin ?? current.Spec);
       } else if (origin) previous.push(origin);
     }
@@ -107,7 +107,7 @@ async function rollBack(
 async function revert(specs: readonly ServiceSpec[], { engine }: SwarmContext): Promise<void> {
   for (const spec of specs) {
     const { RollbackConfig: UpdateConfig } = spec;
-    await engine.api.updateService(spec.Name, () => ({ ...spec, ...(UpdateConfig && { UpdateConfig }) }));
+    await engine.api.updateService({ ...spec, ...(UpdateConfig && { UpdateConfig }) });
   }
 }
 

@@ -76,11 +76,6 @@ export class SwarmApi {
     return await this.call(`list its ${kind}`, `GET /${kind}`, { query: { filters } });
   }
 
-  /** Undefined if Swarm has forgotten it. */
-  async task(id: string): Promise<Task | undefined> {
-    return await this.call('inspect a task', `GET /tasks/${id}`, { ignored: [404] });
-  }
-
   async taskLogs(id: string, query: object, abortSignal: AbortSignal): Promise<Readable> {
     return await callApi(this.#docker, 'GET', `/tasks/${id}/logs`, query, { isStream: true, abortSignal });
   }
@@ -111,11 +106,9 @@ export class SwarmApi {
     });
   }
 
-  async updateService(name: string, change: (spec: ServiceSpec) => ServiceSpec): Promise<void> {
-    await this.#update<Service>(`the service ${name}`, `/services/${name}`, ({ Spec }) => {
-      const body = change(Spec);
-      return { body, image: body.TaskTemplate.ContainerSpec.Image };
-    });
+  async updateService(spec: ServiceSpec): Promise<void> {
+    const call = { body: spec, image: spec.TaskTemplate.ContainerSpec.Image };
+    await this.#update<Service>(`the service ${spec.Name}`, `/services/${spec.Name}`, () => call);
   }
 
   /** Swarm stops its tasks afterwards. */

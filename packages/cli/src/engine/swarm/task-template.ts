@@ -106,7 +106,7 @@ export function holderTemplate(options: ReturnType<typeof portHolderOptions>, im
 }
 
 /** Host mode bypasses the routing mesh, which would hide the addresses of clients. */
-export function hostPorts(bindings: Readonly<Record<string, readonly { readonly HostPort: string }[]>>) {
+export function endpointPorts(bindings: Readonly<Record<string, readonly { readonly HostPort: string }[]>>) {
   return Object.entries(bindings).map(([target, [binding]]) => ({
     Protocol: target.split('/')[1],
     TargetPort: Number.parseInt(target, 10),
