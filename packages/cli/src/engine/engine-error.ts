@@ -25,8 +25,7 @@ export function engineError(host: string, what: string, error: unknown): CliErro
     });
   }
   const words = engineMessage(error);
-  // These are the messages of Docker, Podman and the kernel.
-  if (/port is already allocated|address already in use|bind.*failed|proxy already running/i.test(words)) {
+  if (isPortTaken(words)) {
     return new CliError('PORT_TAKEN', `the engine could not ${what}: ${words}`, {
       advice: 'Choose other ports with --http and --stats.',
       cause: error,
@@ -37,6 +36,11 @@ export function engineError(host: string, what: string, error: unknown): CliErro
     ? 'The host does not have that address. Choose another with `rollcall up --bind` or `--stats-bind`.'
     : [];
   return new CliError('ENGINE_FAILED', `the engine could not ${what}: ${words}`, { advice, cause: error });
+}
+
+/** Whether a message of Docker, Podman or the kernel reports a port that is in use. */
+export function isPortTaken(message: string): boolean {
+  return /port is already allocated|address already in use|bind.*failed|proxy already running/i.test(message);
 }
 
 /** Podman reports these causes if a container exits before or during an exec. */

@@ -2,7 +2,9 @@ import { readCluster } from '../../cluster/cluster.ts';
 import type { FoundContainer } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
 import type { DeployContext } from '../context.ts';
-import { readyNow, untilReady } from '../readiness/wait.ts';
+import { servingNodes } from '../readiness/serving.ts';
+import { untilReady } from '../readiness/wait.ts';
+import { afterRollback } from './after-rollback.ts';
 import { all } from './all.ts';
 import { createAndStart, remove, stop } from './lifecycle.ts';
 import { withStandIn } from './stand-in.ts';
@@ -21,8 +23,7 @@ export async function replaceInPlace(
 ): Promise<void> {
   const old = replacements.flatMap((each) => each.old);
   const balancers = old.filter(({ role }) => role === 'balancer');
-  const nodes = (await readCluster(context)).containers.filter(({ role }) => role === 'backend');
-  const serving = (await readyNow(nodes, context)).map(({ node }) => node);
+  const serving = await servingNodes(context);
   const together = [...new Set([...old.map(({ node }) => node), ...serving])];
   // A rollback creates the old ones again.
   for (const { node, role, spec, imageId } of old) {
@@ -40,7 +41,8 @@ export async function replaceInPlace(
       await untilReady(together, context);
     } catch (error) {
       if (!(error instanceof CliError)) throw error;
-      throw await rollBack(error, old, together, context);
+      const names = old.map(({ node }) => node);
+      throw await afterRollback(error, names, context.progress, () => rollBack(old, together, context));
     }
   });
 }
@@ -61,26 +63,16 @@ async function kill(
  * @param awaited the nodes that have to be ready after it
  */
 async function rollBack(
-  error: CliError,
   old: readonly FoundContainer[],
   awaited: readonly string[],
   context: DeployContext,
-): Promise<CliError> {
-  const names = old.map(({ node }) => node);
-  context.progress.note(`${error.message}; rolling back ${names.join(', ')}`);
-  let advice = `${names.join(', ')} ${names.length === 1 ? 'was' : 'were'} rolled back.`;
-  try {
-    const { containers } = await readCluster(context);
-    const gone = old.filter(({ id }) => !containers.some((each) => each.id === id));
-    const failed = containers.filter(({ node }) => gone.some((each) => each.node === node));
-    await all(failed, ({ id }) => context.engine.remove(id));
-    await all(gone, async ({ node, role, slot, spec, imageId }) => {
-      if (spec) await createAndStart({ node, role, slot, spec, imageId }, context);
-    });
-    await untilReady(awaited, context);
-  } catch (second) {
-    if (!(second instanceof CliError)) throw second;
-    advice = `The rollback failed: ${second.message}. See \`rollcall ps\`.`;
-  }
-  return new CliError(error.code, error.message, { advice: [...error.advice, advice], cause: error });
+): Promise<void> {
+  const { containers } = await readCluster(context);
+  const gone = old.filter(({ id }) => !containers.some((each) => each.id === id));
+  const failed = containers.filter(({ node }) => gone.some((each) => each.node === node));
+  await all(failed, ({ id }) => context.engine.remove(id));
+  await all(gone, async ({ node, role, slot, spec, imageId }) => {
+    if (spec) await createAndStart({ node, role, slot, spec, imageId }, context);
+  });
+  await untilReady(awaited, context);
 }

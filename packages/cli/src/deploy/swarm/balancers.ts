@@ -11,7 +11,8 @@ import { type DesiredContainer, type HostPort, liveBalancers } from '../../model
 import { CliError } from '../../model/errors.ts';
 import { addressOf, hostPorts, PORT_LABEL, portHolders } from '../../model/port-holders.ts';
 import type { NodeImage } from '../orchestrator.ts';
-import { readyNow, untilReady } from '../readiness/wait.ts';
+import { servingNodes } from '../readiness/serving.ts';
+import { untilReady } from '../readiness/wait.ts';
 import { all } from '../reconcile/all.ts';
 import type { SwarmContext } from './context.ts';
 import { BALANCERS, balancerService, findService, isUpToDate, serviceBase } from './services.ts';
@@ -48,8 +49,7 @@ export async function replaceBalancers(
   before: SwarmState,
   context: SwarmContext,
 ): Promise<void> {
-  const nodes = (await context.read()).containers.filter(({ role }) => role === 'backend');
-  const serving = (await readyNow(nodes, context)).map(({ node }) => node);
+  const serving = await servingNodes(context);
   await updateServices([spec], before, context, async () => {
     await untilConverged([spec], before, context);
     await untilBalancersReady(serving, context);

@@ -7,7 +7,7 @@ import { stateOf } from '../../engine/swarm/tasks.ts';
 import { didYouMean } from '../../model/closest.ts';
 import { CliError } from '../../model/errors.ts';
 import { drainedLabel, isActive, isShippedName, memberLabel, type SwarmHost } from '../../model/swarm.ts';
-import { readyNow } from '../readiness/wait.ts';
+import { servingNodes } from '../readiness/serving.ts';
 import { requireLinks, untilBalancersReady } from './balancers.ts';
 import type { SwarmContext } from './context.ts';
 import { convergenceOf } from './convergence.ts';
@@ -40,8 +40,7 @@ export async function admitHosts(context: SwarmContext): Promise<void> {
   );
   if (added.length === 0) return await requireLinks(context);
   const global = before.services.map(({ Spec }) => Spec).filter(({ Mode }) => Mode.Global);
-  const nodes = context.containers.filter(({ role }) => role === 'backend');
-  const serving = (await readyNow(nodes, context)).map(({ node }) => node);
+  const serving = await servingNodes(context);
   for (const host of added) await engine.api.labelHost(host, memberLabel(name), true);
   try {
     await untilConverged(global, before, context);

@@ -4,6 +4,7 @@ import type { SwarmState } from '../../engine/swarm/api.ts';
 import type { Service, ServiceSpec } from '../../engine/swarm/objects.ts';
 import { isWanted, presentTasks, revisionOf } from '../../engine/swarm/tasks.ts';
 import { CliError } from '../../model/errors.ts';
+import { afterRollback } from '../reconcile/after-rollback.ts';
 import type { SwarmContext } from './context.ts';
 import { untilConverged } from './wait.ts';
 
@@ -40,13 +41,14 @@ export async function updateServices(
     await verify();
   } catch (error) {
     if (previous.length === 0) throw error;
+    const names = previous.map(({ Name }) => Name);
     // Without the lock, which is the only other reason for an abort, another command is changing the services.
     if (signal.aborted && !(signal.reason instanceof CliError)) {
       await revert(previous, context);
-      progress.note(`Swarm is rolling back ${namesOf(previous)}`);
+      progress.note(`Swarm is rolling back ${names.join(', ')}`);
     }
     if (signal.aborted || !(error instanceof CliError) || error.code === 'ENGINE_ABSENT') throw error;
-    throw await rollBack(error, previous, context);
+    throw await afterRollback(error, names, progress, () => rollBack(previous, context));
   }
 }
 
@@ -84,23 +86,10 @@ function needsWrite(spec: ServiceSpec, current: ServiceSpec, isUpdating: boolean
   });
 }
 
-async function rollBack(
-  error: CliError,
-  specs: readonly ServiceSpec[],
-  context: SwarmContext,
-): Promise<CliError> {
-  const names = namesOf(specs);
-  context.progress.note(`${error.message}; rolling back ${names}`);
-  let advice = `${names} ${specs.length === 1 ? 'was' : 'were'} rolled back.`;
-  try {
-    const before = await context.engine.state();
-    await revert(specs, context);
-    await untilConverged(specs, before, context);
-  } catch (second) {
-    if (!(second instanceof CliError)) throw second;
-    advice = `The rollback failed: ${second.message}. See \`rollcall ps\`.`;
-  }
-  return new CliError(error.code, error.message, { advice: [...error.advice, advice], cause: error });
+async function rollBack(specs: readonly ServiceSpec[], context: SwarmContext): Promise<void> {
+  const before = await context.engine.state();
+  await revert(specs, context);
+  await untilConverged(specs, before, context);
 }
 
 /** Unlike a request for Swarm's own rollback, this also works if that has already begun. */
@@ -109,8 +98,4 @@ async function revert(specs: readonly ServiceSpec[], { engine }: SwarmContext): 
     const { RollbackConfig: UpdateConfig } = spec;
     await engine.api.updateService({ ...spec, ...(UpdateConfig && { UpdateConfig }) });
   }
-}
-
-function namesOf(specs: readonly ServiceSpec[]): string {
-  return specs.map(({ Name }) => Name).join(', ');
 }

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { stopSeconds } from '../../engine/create-options.ts';
+import { isPortTaken } from '../../engine/engine-error.ts';
 import type { SwarmState } from '../../engine/swarm/api.ts';
 import type { ServiceSpec, Task } from '../../engine/swarm/objects.ts';
 import {
@@ -95,7 +96,7 @@ function taskTitle(task: Task, { hosts }: SwarmState): string {
 
 async function failure(task: Task, state: SwarmState, { name, engine }: SwarmContext): Promise<CliError> {
   const message = `${taskTitle(task, state)} has failed: ${task.Status.Err}`;
-  if (/port is already allocated|address already in use/i.test(message)) {
+  if (isPortTaken(task.Status.Err ?? '')) {
     return new CliError('PORT_TAKEN', message, {
       advice: 'Free the port on that host, or set another under x-rollcall.',
     });
