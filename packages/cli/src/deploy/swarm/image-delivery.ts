@@ -1,11 +1,11 @@
+import { hasControlPort } from '../../engine/swarm/control-support.ts';
 import type { SwarmEngine } from '../../engine/swarm/swarm-engine.ts';
-import { isWrapped, parseWrapLabel } from '../../engine/wrap-label.ts';
 import { type ImageHost, otherEngine } from '../../images/obtain.ts';
 import { replicateImage } from '../../images/ship/replicate.ts';
 import { CliError } from '../../model/errors.ts';
 import { repositoryName } from '../../model/image-name.ts';
 import { shortImage } from '../../model/release-name.ts';
-import { CONTROL_LABEL, isShippedName, type SwarmHost, shippedName } from '../../model/swarm.ts';
+import { isShippedName, type SwarmHost, shippedName } from '../../model/swarm.ts';
 import type { NodeImage } from '../orchestrator.ts';
 import { all } from '../reconcile/all.ts';
 import type { HostEngines } from './host-engines.ts';
@@ -91,7 +91,7 @@ export class ImageDelivery {
         advice: 'Run `rollcall upgrade`.',
       });
     }
-    if (!(await this.#hasControlPort(imageId))) {
+    if (!(await hasControlPort(engine, imageId))) {
       throw new CliError(
         'IMAGE_UNFIT',
         `the Rollcall runtime of the image "${title}" is too old for a Swarm`,
@@ -108,27 +108,22 @@ export class ImageDelivery {
     return registry ? await this.#push(name) : name;
   }
 
-  async #hasControlPort(imageId: string): Promise<boolean> {
-    const labels = (await this.#engine.finishedImage(imageId))?.config.Labels;
-    if (labels?.[CONTROL_LABEL] !== undefined) return true;
-    // A wrapped image has the labels of its original. Its runtime may be gone, or may have been copied in by hand.
-    const runtimeId = (await isWrapped(this.#engine, imageId, labels)) && parseWrapLabel(labels)?.runtimeId;
-    const runtime = runtimeId ? await this.#engine.finishedImage(runtimeId) : undefined;
-    return runtime ? runtime.config.Labels?.[CONTROL_LABEL] !== undefined : !labels?.['rollcall.inputs'];
-  }
-
   /** @returns the reference by digest, which cannot change between two hosts' pulls */
   async #push(name: string): Promise<string> {
     const engine = this.#engine;
     this.#session.progress.waiting(`the push of ${name}`);
     try {
       await engine.pushImage(name);
-      const { RepoDigests } = await engine.api.call<{ RepoDigests: string[] }>(
+      const { RepoDigests } = await engine.api.call<{ RepoDigests: string[] | null }>(
         `inspect ${name}`,
         `GET /images/${name}/json`,
       );
       this.#session.progress.note(`pushed ${name}`);
-      return RepoDigests.find((each) => repositoryName(each) === repositoryName(name)) ?? name;
+      const reference = RepoDigests?.find((each) => repositoryName(each) === repositoryName(name));
+      if (reference) return reference;
+      throw new CliError('IMAGE_ABSENT', `the manager reports no digest for "${name}" after the push`, {
+        advice: 'Check the registry, or remove x-rollcall.swarm.registry to send the images over SSH.',
+      });
     } finally {
       await engine.removeUnusedImage(name);
     }
