@@ -7,6 +7,8 @@ import { CLUSTER_LABEL } from '../../model/labels.ts';
 import { type SwarmHost, swarmServiceName } from '../../model/swarm.ts';
 
 const POLL_MS = 200;
+/** Swarm reports no progress, so a pull that has stalled looks like that of a large image. */
+const TIMEOUT_MINUTES = 15;
 
 /**
  * Makes hosts pull an image, through a job that does nothing else.
@@ -36,6 +38,7 @@ export async function pullOnHosts(
     TaskTemplate: { ContainerSpec, RestartPolicy: { Condition: 'none' } },
     Mode: { GlobalJob: {} },
   });
+  const deadline = performance.now() + TIMEOUT_MINUTES * 60_000;
   try {
     for (;;) {
       const state = await engine.state();
@@ -46,7 +49,10 @@ export async function pullOnHosts(
         const isReady = state.hosts.some((each) => each.id === id && each.state === 'ready');
         return isReady && task?.Status.State !== 'complete';
       });
-      if (pending.length === 0) return progress.end();
+      const [first] = pending;
+      if (!first) return progress.end();
+      if (performance.now() > deadline)
+        throw cannotPull(first.name, image, `the pull did not finish within ${TIMEOUT_MINUTES} minutes`);
       progress.waiting(`${pending.map(({ name }) => name).join(', ')} to pull ${image}`);
       await sleep(POLL_MS, undefined, signal && { signal });
     }

@@ -20,6 +20,8 @@ import { convergenceOf } from './convergence.ts';
 import { nodeSpec } from './services.ts';
 
 const POLL_MS = 200;
+/** In addition to the tasks' stop timeout. It covers the time that Swarm takes to notice a host that is down. */
+const REMOVAL_TIMEOUT_MS = 120_000;
 
 /**
  * Waits until Swarm runs exactly the tasks of these specs.
@@ -36,7 +38,7 @@ export async function untilConverged(
 ): Promise<void> {
   const { engine, progress, signal, readyTimeoutMs, watchMs } = context;
   const known = new Set(before.tasks.filter((task) => stateOf(task) === 'exited').map(({ ID }) => ID));
-  const stopMs = Math.max(0, ...specs.map((spec) => stopSeconds(nodeSpec(spec)?.env ?? {}) * 1000));
+  const stopMs = stopTimeoutMs(specs);
   let last = { summary: '', at: performance.now() };
   for (;;) {
     const state = await engine.state();
@@ -70,7 +72,11 @@ export async function untilConverged(
   }
 }
 
-/** Removes services, and waits until their tasks have stopped. */
+/**
+ * Removes services, and waits until their tasks have stopped.
+ *
+ * @throws CliError `HOST_UNREACHABLE` if a host does not stop them
+ */
 export async function removeServices(
   names: readonly string[],
   { engine, progress, signal }: SwarmContext,
@@ -80,11 +86,24 @@ export async function removeServices(
   const tasksIn = (state: SwarmState) =>
     presentTasks(state).filter(({ ServiceID }) => services.some(({ ID }) => ID === ServiceID));
   for (const { Spec } of services) await engine.api.removeService(Spec.Name);
-  while (services.length > 0 && tasksIn(await engine.state()).length > 0) {
+  const deadline = performance.now() + stopTimeoutMs(services.map(({ Spec }) => Spec)) + REMOVAL_TIMEOUT_MS;
+  while (services.length > 0) {
+    const state = await engine.state();
+    const left = tasksIn(state).map((task) => taskTitle(task, state));
+    if (left.length === 0) break;
+    if (performance.now() > deadline) {
+      throw new CliError('HOST_UNREACHABLE', `Swarm did not stop ${left.join(', ')}`, {
+        advice: 'Check Docker there, then run the same command again to resume.',
+      });
+    }
     progress.waiting(`${services.map(({ Spec }) => Spec.Name).join(', ')} to stop`);
     await sleep(POLL_MS, undefined, { signal });
   }
   for (const task of tasksIn(before).filter(isNode)) progress.done(nodeName(task), 'stopped and removed');
+}
+
+function stopTimeoutMs(specs: readonly ServiceSpec[]): number {
+  return Math.max(0, ...specs.map((spec) => stopSeconds(nodeSpec(spec)?.env ?? {}) * 1000));
 }
 
 const isNode = ({ Spec }: Task) => labelOf(Spec, PREFIX_LABEL) !== undefined;
