@@ -4,6 +4,7 @@ import type { Engine } from '../../engine/engine.ts';
 import type { Host } from '../../host.ts';
 import { cleanUpImages } from '../../images/retention/clean-up.ts';
 import { CliError } from '../../model/errors.ts';
+import { Interruption } from '../../model/interruption.ts';
 import { TerminalProgress } from '../../output/terminal-progress.ts';
 import { commandName } from './command.ts';
 import type { ParsedCommand } from './parse.ts';
@@ -40,9 +41,11 @@ export async function runCommand({ command, values }: ParsedCommand, host: Host)
   const running = command.run(values, { ...host, progress, signal, lock: takeLock });
   try {
     await untilInterrupted(running, signal, interruptedChange);
+  } catch (error) {
+    const settled = running.catch((late: unknown) => late);
+    const outcome = await Promise.race([settled, sleep(SETTLE_MS, undefined, { ref: false })]);
+    throw outcome instanceof Interruption ? interruptedChange(outcome.message) : error;
   } finally {
-    const settled = running.catch(() => undefined);
-    await Promise.race([settled, sleep(SETTLE_MS, undefined, { ref: false })]);
     try {
       // An interrupted command may still be creating containers, or have lost the lock.
       if (!signal.aborted) await cleanUp?.();
@@ -69,8 +72,8 @@ function isDryRun(values: object): boolean {
   return 'dry-run' in values && values['dry-run'] === true;
 }
 
-function interruptedChange(): CliError {
-  return new CliError('INTERRUPTED', 'interrupted; running containers are left as they are', {
+function interruptedChange(outcome = 'running containers are left as they are'): CliError {
+  return new CliError('INTERRUPTED', `interrupted; ${outcome}`, {
     advice: 'Check the cluster with `rollcall ps`. Run the same command again to resume.',
   });
 }

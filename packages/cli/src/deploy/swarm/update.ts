@@ -4,6 +4,7 @@ import type { SwarmState } from '../../engine/swarm/api.ts';
 import type { Service, ServiceSpec } from '../../engine/swarm/objects.ts';
 import { isWanted, presentTasks, revisionOf } from '../../engine/swarm/tasks.ts';
 import { CliError } from '../../model/errors.ts';
+import { Interruption } from '../../model/interruption.ts';
 import { afterRollback } from '../reconcile/after-rollback.ts';
 import type { SwarmContext } from './context.ts';
 import { untilConverged } from './wait.ts';
@@ -15,6 +16,7 @@ import { untilConverged } from './wait.ts';
  * @param before the state from which the specs were derived
  * @param verify waits for the change, and throws if it is bad
  * @throws CliError the fault, after the services are as before
+ * @throws Interruption once that rollback has started
  */
 export async function updateServices(
   specs: readonly ServiceSpec[],
@@ -45,7 +47,7 @@ export async function updateServices(
     // Without the lock, which is the only other reason for an abort, another command is changing the services.
     if (signal.aborted && !(signal.reason instanceof CliError)) {
       await revert(previous, context);
-      progress.note(`Swarm is rolling back ${names.join(', ')}`);
+      throw new Interruption(`Swarm is rolling back ${names.join(', ')}`);
     }
     if (signal.aborted || !(error instanceof CliError) || error.code === 'ENGINE_ABSENT') throw error;
     throw await afterRollback(error, names, progress, () => rollBack(previous, context));
