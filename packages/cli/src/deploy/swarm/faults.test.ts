@@ -6,8 +6,11 @@ import type { ImageHost } from '../../images/obtain.ts';
 import type { SwarmHost } from '../../model/swarm.ts';
 import { recordedProgress } from '../../model/test-progress.ts';
 import type { SwarmContext } from './context.ts';
+import { spreadNodes } from './hosts.ts';
 import { pullOnHosts } from './pull-job.ts';
 import { removeServices } from './wait.ts';
+
+vi.mock('../readiness/wait.ts');
 
 const HOSTS = ['one', 'two'].map((name) => ({ id: name, name, state: 'ready', isMember: true }) as SwarmHost);
 
@@ -71,4 +74,11 @@ it('names the tasks of a removed service that do not stop', async () => {
   await expect(removeServices(['shop_web'], context)).rejects.toThrow(
     'Swarm did not stop web-a on one, web-b on one',
   );
+});
+
+it('leaves no extra replica if it is interrupted while it evens out the nodes', async () => {
+  const { context, service, controller, onWait } = stuckSwarm();
+  onWait(() => controller.abort());
+  await expect(spreadNodes(context)).rejects.toThrow('aborted');
+  expect(service.Spec.Mode).toEqual({ Replicated: { Replicas: 2 } });
 });

@@ -162,6 +162,10 @@ export async function spreadNodes(given: SwarmContext): Promise<void> {
     now,
     context,
   );
+  // The lock is lost, so another command is changing the services.
+  if (context.signal.reason instanceof CliError) throw context.signal.reason;
+  // An interruption reverts what `rollOut` has written, which would bring the extra tasks back.
+  for (const { regular } of uneven) await engine.api.updateService(regular);
   await rollOut(
     uneven.map(({ regular }) => regular),
     await engine.state(),
