@@ -55,8 +55,11 @@ export const down = defineCommand({
     try {
       if (service === undefined) {
         await orchestrator.swarm?.removeTasks(!volumes);
-        await removeCluster(await orchestrator.read(), networks, host);
+        await removeContainers(await orchestrator.read(), host);
         await orchestrator.swarm?.removeKeys(!volumes);
+        // This comes last, because the next run finds an interrupted cluster by its network.
+        for (const network of networks) await removeNetwork(engine, network);
+        host.stdout.write(`${name} is down\n`);
       } else await removeService(service, found, orchestrator, host);
     } finally {
       // This also runs after a failure, because the next run cannot find the volumes of removed containers.
@@ -65,18 +68,11 @@ export const down = defineCommand({
   },
 });
 
-async function removeCluster(
-  found: Cluster,
-  networks: readonly EngineNetwork[],
-  host: CommandHost,
-): Promise<void> {
-  const { name, engine, containers } = found;
+async function removeContainers(found: Cluster, host: CommandHost): Promise<void> {
   await removeOneOffs(found, host);
   await stopAll(found, host);
-  await disconnectApps(containers, found);
+  await disconnectApps(found.containers, found);
   await History.discard(found);
-  for (const network of networks) await removeNetwork(engine, network);
-  host.stdout.write(`${name} is down\n`);
 }
 
 /** Lists or deletes the volumes of the removed containers. */
