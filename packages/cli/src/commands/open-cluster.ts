@@ -5,7 +5,7 @@ import type { Engine } from '../engine/engine.ts';
 import type { Host } from '../host.ts';
 import { CliError } from '../model/errors.ts';
 import { CLUSTER_LABEL } from '../model/labels.ts';
-import { MANAGER_LABEL } from '../model/swarm.ts';
+import { MANAGER_LABEL, RECREATE_ADVICE } from '../model/swarm.ts';
 import type { clusterOptions } from './options/common-options.ts';
 import type { ValuesOf } from './options/options.ts';
 import type { CommandHost } from './parser/command.ts';
@@ -46,10 +46,7 @@ export async function connectToOrchestrator(
     const conflict = isSwarm
       ? 'on a Swarm, but the file has no swarm key'
       : 'on one host, but the file has the swarm key';
-    throw new CliError('SWARM_UNFIT', `the cluster "${name}" runs ${conflict}`, {
-      advice:
-        'To move it, run `rollcall down`, which keeps the volumes and certificates, and then deploy again.',
-    });
+    throw new CliError('SWARM_UNFIT', `the cluster "${name}" runs ${conflict}`, { advice: RECREATE_ADVICE });
   }
   if (!isSwarm) return { engine, orchestrator: new SingleHostOrchestrator(engine, name, host) };
   const [{ connectToSwarm }, { SwarmOrchestrator }] = await Promise.all([

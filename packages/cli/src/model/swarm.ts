@@ -8,6 +8,12 @@ export const MANAGER_LABEL = 'rollcall.manager';
 /** Images with a control port have this label. */
 export const CONTROL_LABEL = 'rollcall.control';
 
+/** How to make a change that needs a new network. */
+export const RECREATE_ADVICE = [
+  'Run `rollcall down`, and then deploy again. The site is down in between.',
+  'Named volumes and certificates are kept. Anonymous volumes are not reattached, and the release history is lost.',
+];
+
 /** What `x-rollcall.swarm` specifies. */
 export const swarmSettings = v.object({
   /** Maps host names to the addresses of their engines. */

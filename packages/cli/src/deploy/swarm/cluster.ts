@@ -6,7 +6,13 @@ import { presentTasks, REVISION_LABEL } from '../../engine/swarm/tasks.ts';
 import { CliError } from '../../model/errors.ts';
 import { CLUSTER_LABEL } from '../../model/labels.ts';
 import { socketsVolume } from '../../model/port-holders.ts';
-import { drainedLabel, isActive, memberLabel, type SwarmSettings } from '../../model/swarm.ts';
+import {
+  drainedLabel,
+  isActive,
+  memberLabel,
+  RECREATE_ADVICE,
+  type SwarmSettings,
+} from '../../model/swarm.ts';
 import { all } from '../reconcile/all.ts';
 import type { SwarmContext } from './context.ts';
 import type { HostEngines } from './host-engines.ts';
@@ -29,9 +35,7 @@ export async function configureSwarm(
     throw new CliError(
       'SWARM_UNFIT',
       `x-rollcall.swarm.${changed} cannot change while the cluster's network exists`,
-      {
-        advice: 'Run `rollcall down`, which keeps the volumes and certificates, and then deploy again.',
-      },
+      { advice: RECREATE_ADVICE },
     );
   }
   const manager = hosts.find(({ id }) => id === engine.managerId);
