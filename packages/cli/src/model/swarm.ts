@@ -57,6 +57,19 @@ export function swarmServiceName(cluster: string, service: string): string {
 }
 
 /**
+ * Why a service cannot have its name on a Swarm, which ignores letter case; undefined if it can.
+ *
+ * @param others the names of other services of the app
+ */
+export function swarmNameProblem(service: string, others: readonly string[]): string | undefined {
+  const key = (name: string) => swarmServiceName('', name).toLowerCase();
+  // These are the port holders and the job that pulls images.
+  if (/^ha_(\d+|pull)$/i.test(service)) return 'is reserved for Rollcall on a Swarm';
+  const twin = others.find((other) => key(other) === key(service));
+  return twin && `has the same name as ${twin} on a Swarm`;
+}
+
+/**
  * A task pulls its image before it uses a local one, so a name on Docker Hub would win over a shipped image. No registry
  * listens at this address, and only root could start one.
  */

@@ -271,6 +271,19 @@ describe('x-rollcall.swarm', () => {
   });
 
   it.each([
+    ['ha_80', 'is reserved'],
+    ['HA_pull', 'is reserved'],
+    ['My.jobs', 'has the same name as my-jobs'],
+  ])('only a Swarm rejects a service named %s', (name, reason) => {
+    const worker = web({}, { port: 'none' }).web;
+    const services = { ...web(), 'my-jobs': worker, ha_proxy: worker, [name]: worker };
+    expect(problemsOf(services, {})).toEqual([]);
+    expect(problemsOf(services, { 'x-rollcall': { swarm: true } })).toEqual([
+      expect.stringContaining(`${name} ${reason}`),
+    ]);
+  });
+
+  it.each([
     [{ swarm: { registry: 'team/shop' } }, 'swarm.registry must be a repository'],
     [{ swarm: { registry: 'example.com/shop:1' } }, 'swarm.registry must be a repository'],
     [{ swarm: { encrypt: true } }, 'did you mean'],

@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import * as v from 'valibot';
 import { withTag } from '../../../model/image-name.ts';
 import { CLUSTER_NAME_SYNTAX, isClusterName } from '../../../model/names.ts';
+import { swarmNameProblem } from '../../../model/swarm.ts';
 import type { ImageSource } from '../images.ts';
 import type { App, AppService } from './app.ts';
 import { compileService } from './compile-service.ts';
@@ -42,6 +43,7 @@ export function compileApp(document: unknown): Compiled {
     ...(top.success ? projectProblems(top.output) : []),
     ...(own.success ? [...balancerProblems(own.output), ...swarmProblems(own.output)] : []),
     ...compiled.flatMap((each) => each.problems),
+    ...(own.success && own.output.swarm ? swarmNameConflicts(Object.keys(definitions)) : []),
     ...routeConflicts(services),
     ...buildConflicts(services),
   ];
@@ -112,6 +114,13 @@ function swarmProblems({ swarm, bind = '0.0.0.0', balancers = 1 }: ClusterExtens
     path: [EXTENSION, key],
     reason: `is not supported with swarm, because ${why}: remove it`,
   }));
+}
+
+function swarmNameConflicts(names: readonly string[]): Problem[] {
+  return names.flatMap((name, index) => {
+    const problem = swarmNameProblem(name, names.slice(0, index));
+    return problem ? [{ path: ['services', name], reason: `${problem}: rename the service` }] : [];
+  });
 }
 
 function routeConflicts(services: readonly AppService[]): Problem[] {
