@@ -15,16 +15,21 @@ export function healthText(
   health: Healthcheck | null | undefined,
   shell?: readonly string[] | null,
 ): string | undefined {
+  const content = healthCommand(health, shell);
+  return content && `${JSON.stringify(content)}\n`;
+}
+
+/** A health check with Docker's defaults applied; undefined without a command. */
+export function healthCommand(health: Healthcheck | null | undefined, shell?: readonly string[] | null) {
   const { Test, Interval, Timeout, Retries } = health ?? {};
   const [kind, ...words] = Test ?? [];
   if (kind !== 'CMD' && kind !== 'CMD-SHELL') return undefined;
-  const content = {
+  return {
     command: kind === 'CMD' ? words : [...(shell ?? DEFAULT_SHELL), ...words],
     intervalMs: Interval ? Interval / 1e6 : DEFAULT_HEALTH.intervalMs,
     timeoutMs: Timeout ? Timeout / 1e6 : DEFAULT_HEALTH.timeoutMs,
     retries: Retries || DEFAULT_HEALTH.retries,
   };
-  return `${JSON.stringify(content)}\n`;
 }
 
 /** The file for a node whose `healthcheck` replaces or disables its image's. A read-only root cannot take it. */

@@ -1,9 +1,15 @@
 /** Builds the specs of the Swarm services that run a cluster's nodes. */
 import { createOptions } from '../../engine/create-options.ts';
 import type { SwarmState } from '../../engine/swarm/api.ts';
-import type { Service, ServiceSpec, TaskTemplate, UpdateConfig } from '../../engine/swarm/objects.ts';
+import {
+  NS_PER_SECOND,
+  type Service,
+  type ServiceSpec,
+  type TaskTemplate,
+  type UpdateConfig,
+} from '../../engine/swarm/objects.ts';
 import { excludedHosts, withPlacement } from '../../engine/swarm/placement.ts';
-import { endpointPorts, NS_PER_SECOND, nodeTemplate } from '../../engine/swarm/task-template.ts';
+import { endpointPorts, nodeTemplate } from '../../engine/swarm/task-template.ts';
 import { IMAGE_LABEL, labelOf } from '../../engine/swarm/tasks.ts';
 import { type DesiredContainer, differences, type Spec } from '../../model/container.ts';
 import { WATCH_SECONDS } from '../../model/defaults.ts';
@@ -138,14 +144,24 @@ async function buildTemplate(
 ): Promise<{ template: TaskTemplate; ports: object[] }> {
   const { name: cluster, engine, images } = context;
   const { role, spec } = container;
-  const options = createOptions(cluster, container, await engine.defaultsFor(container));
+  const defaults = await engine.defaultsFor(container);
+  const options = createOptions(cluster, container, defaults);
   const image = await images.publish(container);
   await images.deliver([image], hosts.filter(isActive));
   // Swarm has no links, so the balancers carry the names of the services.
   const aliases = role === 'balancer' ? (spec.serviceNames ?? []) : [];
   const secrets = await taskSecrets(spec, context);
   return {
-    template: nodeTemplate({ cluster, container, options, image: image.name, ...secrets, volumes, aliases }),
+    template: nodeTemplate({
+      cluster,
+      container,
+      options,
+      image: image.name,
+      imageConfig: defaults.image,
+      ...secrets,
+      volumes,
+      aliases,
+    }),
     ports: endpointPorts(options.HostConfig.PortBindings),
   };
 }

@@ -35,6 +35,13 @@ export function relayCommand(address: string): string[] {
   return ['/opt/rollcall/bin/busybox', 'nc', '-w', `${START_TIMEOUT_MS / 1000}`, address, `${CONTROL_PORT}`];
 }
 
+/** A command would inherit the handler's environment and directory. An image's own programs need the container's. */
+export function likeExec(command: readonly string[]): readonly string[] {
+  return command[0]?.startsWith('/opt/rollcall/')
+    ? command
+    : ['/opt/rollcall/bin/in-container', '--', ...command];
+}
+
 /** A command that runs in a node on another host. */
 export class RemoteCommand {
   readonly #relay: ExecConnection;

@@ -1,5 +1,7 @@
 /** The objects of the Engine API's Swarm endpoints, as far as Rollcall uses them. */
 
+export const NS_PER_SECOND = 1e9;
+
 type Labels = Readonly<Record<string, string>>;
 
 export interface SecretReference {
@@ -13,6 +15,7 @@ export interface TaskTemplate {
     readonly Image: string;
     readonly Labels?: Labels;
     readonly Env?: readonly string[];
+    readonly Healthcheck?: { readonly Test: readonly string[]; readonly Timeout?: number };
     readonly Secrets?: readonly SecretReference[];
     readonly [option: string]: unknown;
   };

@@ -20,9 +20,10 @@ import type {
   StdoutOptions,
 } from '../engine.ts';
 import { SwarmApi, type SwarmState } from './api.ts';
-import { RemoteCommand, relayCommand } from './control.ts';
+import { likeExec, RemoteCommand, relayCommand } from './control.ts';
 import type { Task, TaskTemplate } from './objects.ts';
 import { SwarmStore } from './store.ts';
+import { taskHealth } from './task-health.ts';
 import { taskLog } from './task-logs.ts';
 import {
   IMAGE_LABEL,
@@ -144,9 +145,10 @@ export class SwarmEngine extends DockerEngine {
     return { hostname: nodeName(task), env: { ...own, ...variablesOf(task.Spec.ContainerSpec) } };
   }
 
-  /** The health check of a task is Rollcall's own, which runs the app's. */
   override async health(id: string): Promise<ContainerHealth | undefined> {
-    return this.isSwarmManaged(id) ? undefined : await super.health(id);
+    if (!this.isSwarmManaged(id)) return await super.health(id);
+    const task = this.#tasks.get(id);
+    return task && taskHealth(task);
   }
 
   override async runsImage(id: string, image: string): Promise<boolean> {
@@ -207,7 +209,8 @@ export class SwarmEngine extends DockerEngine {
     const running = [...this.#local.values()].filter(({ state }) => state === 'running');
     for (const relay of running.sort((a, b) => b.createdAt.getTime() - a.createdAt.getTime())) {
       const connection = await super.openExec(relay.id, relayCommand(address));
-      if (connection) return await RemoteCommand.start(connection, { node: nodeName(task), key }, command);
+      if (connection)
+        return await RemoteCommand.start(connection, { node: nodeName(task), key }, likeExec(command));
     }
     return undefined;
   }

@@ -1,28 +1,14 @@
 /** Translates the options of a container into those of a Swarm service, so that a node is the same in both. */
 import { randomBytes } from 'node:crypto';
 import type { DesiredContainer, Environment } from '../../model/container.ts';
+import type { ImageConfig } from '../../model/image-config.ts';
 import { sharedLabels } from '../../model/labels.ts';
 import { isReadOnlyVolume, volumeSource, volumeTarget } from '../../model/mounts.ts';
 import type { portHolderOptions } from '../balancer-ports.ts';
 import type { createOptions } from '../create-options.ts';
-import type { SecretReference, TaskTemplate } from './objects.ts';
+import { NS_PER_SECOND, type SecretReference, type TaskTemplate } from './objects.ts';
+import { customCheck, taskHealthcheck } from './task-health.ts';
 import { ID_LENGTH, IMAGE_LABEL, PREFIX_LABEL, REVISION_LABEL } from './tasks.ts';
-
-export const NS_PER_SECOND = 1e9;
-
-/**
- * Swarm waits for the first successful check before it stops a task's predecessor. It would also replace every task
- * whose check fails later, such as during a database outage. Nodes and balancers handle that without a restart.
- */
-const HEALTHCHECK = {
-  Test: ['CMD', '/opt/rollcall/healthcheck'],
-  Interval: 5 * NS_PER_SECOND,
-  Timeout: 10 * NS_PER_SECOND,
-  StartPeriod: 60 * NS_PER_SECOND,
-  // Docker before 25 ignores this.
-  StartInterval: NS_PER_SECOND / 2,
-  Retries: 2 ** 31 - 1,
-};
 
 const RESTART_POLICY = { Condition: 'any', Delay: NS_PER_SECOND };
 
@@ -32,6 +18,7 @@ export interface NodeTemplateInputs {
   readonly options: ReturnType<typeof createOptions>;
   /** The name by which the hosts find the image. */
   readonly image: string;
+  readonly imageConfig: ImageConfig;
   readonly secrets: readonly SecretReference[];
   /** Variables, volumes and network aliases in addition to the container's. */
   readonly env: Environment;
@@ -40,7 +27,7 @@ export interface NodeTemplateInputs {
 }
 
 export function nodeTemplate(inputs: NodeTemplateInputs): TaskTemplate {
-  const { cluster, container, options, image, secrets, env, volumes, aliases } = inputs;
+  const { cluster, container, options, image, imageConfig, secrets, env, volumes, aliases } = inputs;
   const { node: prefix, spec, imageId } = container;
   const { extras = {} } = spec;
   const { HostConfig: host } = options;
@@ -73,7 +60,7 @@ export function nodeTemplate(inputs: NodeTemplateInputs): TaskTemplate {
       CapabilityDrop: host.CapDrop,
       Ulimits: host.Ulimits,
       Privileges: privileges(host.SecurityOpt),
-      Healthcheck: HEALTHCHECK,
+      Healthcheck: taskHealthcheck(container.role === 'backend' ? customCheck(spec, imageConfig) : undefined),
       StopGracePeriod: options.StopTimeout * NS_PER_SECOND,
     },
     Resources: {
