@@ -10,6 +10,7 @@ import { labelOf } from '../../engine/swarm/tasks.ts';
 import { type DesiredContainer, type HostPort, liveBalancers } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
 import { addressOf, hostPorts, PORT_LABEL, portHolders } from '../../model/port-holders.ts';
+import { memberLabel } from '../../model/swarm.ts';
 import type { NodeImage } from '../orchestrator.ts';
 import { servingNodes } from '../readiness/serving.ts';
 import { untilReady } from '../readiness/wait.ts';
@@ -40,7 +41,26 @@ export async function applyBalancers(desired: NodeImage, context: SwarmContext):
   } finally {
     if (!context.signal.aborted) await closeUnusedPorts(context);
   }
+  if (spec.TaskTemplate.ContainerSpec.Image !== current?.Spec.TaskTemplate.ContainerSpec.Image)
+    await dismissHostsWithout(spec.TaskTemplate.ContainerSpec.Image, context);
   return isChanged;
+}
+
+/**
+ * A host that returns without the balancers' image would queue clients at its port holders. Outside the cluster, it
+ * refuses their connections, so they try another host at once. The next deploy adds it again.
+ */
+async function dismissHostsWithout(
+  image: string,
+  { name, engine, images, progress }: SwarmContext,
+): Promise<void> {
+  for (const host of await engine.api.hosts()) {
+    if (!host.isMember || host.state !== 'down' || images.isAvailable(image, host)) continue;
+    await engine.api.labelHost(host, memberLabel(name), false);
+    progress.warn(
+      `the host ${host.name} lacks the balancers' new image. Run \`rollcall deploy\` when it returns.`,
+    );
+  }
 }
 
 /** Waits until the new balancers have every node in rotation that the old ones had. */

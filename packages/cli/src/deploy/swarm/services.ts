@@ -130,7 +130,7 @@ export function placed(
     current?.Spec.TaskTemplate.ContainerSpec.Image === Image && !excludedHosts(current.Spec).includes(id);
   const excluded = hosts
     .filter(
-      (host) => host.isMember && (host.isDrained || !(hadImage(host.id) || images.isAvailable(Image, host))),
+      (host) => host.isDrained || (host.isMember && !hadImage(host.id) && !images.isAvailable(Image, host)),
     )
     .map(({ id }) => id);
   return withPlacement(spec, name, excluded);
