@@ -6,7 +6,7 @@ import type { DeployContext } from '../context.ts';
 /** What a balancer cannot learn from the members: the services without nodes, and those in maintenance. */
 const STATE_FILES = ['/nodes/.away-services.json', '/nodes/.maintenance.json'];
 /** With this file, a balancer accepts no clients before it has joined the cluster. */
-const OTHERS_SERVE = '/nodes/.others-serve';
+export const OTHERS_SERVE = '/nodes/.others-serve';
 
 /** Copies the state of another balancer, preferably a running one, into a balancer that has not started yet. */
 export async function inheritState(id: string, { engine, read }: DeployContext): Promise<void> {

@@ -1,5 +1,6 @@
 /** Runs a balancer on every host, behind port holders that stay while it is replaced. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { balancerView, readStatus } from '../../cluster/node-status.ts';
 import { linkProblem } from '../../cluster/swarm/links.ts';
 import { portHolderOptions } from '../../engine/balancer-ports.ts';
 import type { SwarmState } from '../../engine/swarm/api.ts';
@@ -15,6 +16,7 @@ import type { NodeImage } from '../orchestrator.ts';
 import { servingNodes } from '../readiness/serving.ts';
 import { untilReady } from '../readiness/wait.ts';
 import { all } from '../reconcile/all.ts';
+import { OTHERS_SERVE } from '../reconcile/balancer-state.ts';
 import type { SwarmContext } from './context.ts';
 import { BALANCERS, balancerService, findService, isUpToDate, serviceBase } from './services.ts';
 import { updateServices } from './update.ts';
@@ -70,9 +72,19 @@ export async function replaceBalancers(
   context: SwarmContext,
 ): Promise<void> {
   const serving = await servingNodes(context);
+  await markServingBalancers(context);
   await updateServices([spec], before, context, async () => {
     await untilConverged([spec], before, context);
     await untilBalancersReady(serving, context);
+  });
+}
+
+/** A successor finds the mark in its host's state volume, and leaves the clients to its predecessor until it has joined. */
+async function markServingBalancers({ engine, read }: SwarmContext): Promise<void> {
+  await all(liveBalancers((await read()).containers), async (balancer) => {
+    const isServing = balancerView(await readStatus(engine, balancer))?.servers.some(({ up }) => up);
+    const change = isServing ? ['touch'] : ['rm', '-f'];
+    await engine.exec(balancer.id, ['/opt/rollcall/bin/busybox', ...change, OTHERS_SERVE]);
   });
 }
 
