@@ -16,7 +16,7 @@ import { IdleWatch, inFlightAt } from './haproxy/idle-watch.ts';
 import { type LoadBalancer, settingsKey } from './haproxy/state.ts';
 import { stopHaproxy } from './haproxy/stop.ts';
 import { type Gate, NOT_ACCEPTING } from './held-ports/gate.ts';
-import { missingToServe } from './held-ports/readiness.ts';
+import { isAlone, missingToServe } from './held-ports/readiness.ts';
 import type { EventHistory } from './history/event-history.ts';
 import type { Https } from './https/https.ts';
 import type { Lock } from './lock.ts';
@@ -244,7 +244,7 @@ export class Balancer implements RunningRole {
   }
 
   async #openWhenPrepared(gate: Gate, state: BalancerState, knowsMembers: boolean): Promise<void> {
-    const { configuration, https } = this.#options;
+    const { configuration, context, https } = this.#options;
     await gate.openUnless(
       missingToServe({
         knowsMembers,
@@ -254,7 +254,7 @@ export class Balancer implements RunningRole {
         nodes: this.#connections,
         servesCertificates: https?.serveNow() ?? true,
       }),
-      state.registered.length === 0,
+      isAlone(state.registered, context.view()?.members),
     );
     if (gate.isOpen) void this.#write();
   }

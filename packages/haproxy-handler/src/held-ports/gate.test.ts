@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { Gate, type GateOptions } from './gate.ts';
+import { isAlone } from './readiness.ts';
 
 async function options(): Promise<GateOptions> {
   const directory = await mkdtemp(join(tmpdir(), 'gate-'));
@@ -52,4 +53,12 @@ it('stays closed while it is alone and another balancer serves, but not after a 
   const restarted = await Gate.prepare(given);
   await restarted.openUnless(undefined, true);
   expect(restarted.isOpen).toBe(true);
+});
+
+it('is alone until one of its servers is a member', () => {
+  const [web, balancer] = [{ name: 'web1' }, { name: 'ha' }];
+  expect(isAlone([], [balancer])).toBe(true);
+  expect(isAlone([web], undefined)).toBe(true);
+  expect(isAlone([web], [balancer])).toBe(true);
+  expect(isAlone([web], [balancer, web])).toBe(false);
 });

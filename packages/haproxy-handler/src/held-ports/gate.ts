@@ -66,7 +66,7 @@ export class Gate {
    * Opens the gate unless something is missing. Call it while HAProxy runs.
    *
    * @param missing what the balancer still waits for
-   * @param isAlone it knows no server. Other balancers do not count, because they may have failed to join as well.
+   * @param isAlone no server is a member. Other balancers do not count, because they may have failed to join as well.
    */
   async openUnless(missing: string | undefined, isAlone: boolean): Promise<void> {
     // It would respond with errors to requests that the other balancer can serve.

@@ -26,3 +26,11 @@ export function missingToServe(preparation: Preparation): string | undefined {
   if (unknown) return `a connection to ${unknown.name}`;
   return servesCertificates ? undefined : 'the certificates';
 }
+
+type Named = readonly { readonly name: string }[];
+
+/** Whether no server is a member. On a Swarm, a balancer has its predecessor's servers even if it has failed to join. */
+export function isAlone(servers: Named, members: Named = []): boolean {
+  const names = new Set(members.map(({ name }) => name));
+  return !servers.some(({ name }) => names.has(name));
+}
