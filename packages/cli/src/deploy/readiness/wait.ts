@@ -37,6 +37,8 @@ export interface Verification extends Watches {
   /** Earlier new nodes, which have to stay ready as well. */
   readonly others: readonly string[];
   readonly health: HealthWatch;
+  /** The caller continues to wait, and ends the progress line itself. */
+  readonly keepsProgress?: boolean;
   /** Undefined when responses are not judged. */
   readonly responses: ResponseWatch | undefined;
 }
@@ -105,7 +107,8 @@ export async function untilReady(
     );
     await verification?.responses?.check(inRotation, cluster);
     const hasServed = missing.length === 0 && leftMs <= 0;
-    if (hasServed && !verification?.responses?.isUndecided) return progress.end();
+    if (hasServed && !verification?.responses?.isUndecided)
+      return verification?.keepsProgress ? undefined : progress.end();
     const lost = verification ? missing.filter(({ node }) => served.has(node)) : [];
     const exceeded = limits.exceeded(missing, lost);
     if (exceeded) {

@@ -2,7 +2,6 @@ import type { SwarmState } from '../../engine/swarm/api.ts';
 import type { ServiceSpec, Task } from '../../engine/swarm/objects.ts';
 import { nodeName, revisionOf } from '../../engine/swarm/tasks.ts';
 import { type FoundContainer, isLive } from '../../model/container.ts';
-import type { Progress } from '../../model/progress.ts';
 import { HealthWatch } from '../readiness/health-watch.ts';
 import { ReadyTimes } from '../readiness/ready-times.ts';
 import { createWatches, untilReady } from '../readiness/wait.ts';
@@ -38,12 +37,10 @@ export async function rollOut(
   const watches = { ...createWatches(engine), health, responses, times: new ReadyTimes() };
   const serving = new Set(before.tasks.filter(({ Status }) => Status.State === 'running').map(nodeName));
   const verified: string[] = [];
-  // Otherwise, each round would report again that it waits for Swarm.
-  const ongoing = { ...context, progress: withoutEnd(progress) };
   const verifyNew = async (tasks: readonly Task[]) => {
     const nodes = tasks.map(nodeName).filter((node) => !serving.has(node) && !verified.includes(node));
     if (nodes.length > 0 || responses)
-      await untilReady(nodes, ongoing, { ...watches, others: verified, forMs: 0 });
+      await untilReady(nodes, context, { ...watches, others: verified, forMs: 0, keepsProgress: true });
     verified.push(...nodes);
   };
   const stoppingFirst = specs.flatMap((spec) =>
@@ -71,15 +68,4 @@ function replacedNodes(
   const revision = revisionOf(spec.TaskTemplate);
   const outdated = convergenceOf(spec, state).stale.filter(({ Spec }) => revisionOf(Spec) !== revision);
   return containers.filter((each) => isLive(each) && outdated.some(({ ID }) => ID === each.id));
-}
-
-function withoutEnd(progress: Progress): Progress {
-  return {
-    done: (node, what) => progress.done(node, what),
-    note: (what) => progress.note(what),
-    print: (text) => progress.print(text),
-    warn: (message) => progress.warn(message),
-    waiting: (what, live) => progress.waiting(what, live),
-    end: () => undefined,
-  };
 }
