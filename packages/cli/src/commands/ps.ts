@@ -27,7 +27,8 @@ export const ps = defineCommand({
     const { json: asJson } = values;
     const { stdout, stderr, progress } = host;
     const orchestrator = await openCluster(values, host);
-    const [found, overview] = await Promise.all([orchestrator.read(), orchestrator.status()]);
+    const found = await orchestrator.read();
+    const overview = await orchestrator.status(found);
     const { name } = found;
     if (asJson) stdout.write(`${JSON.stringify(overview, undefined, 2)}\n`);
     else if (overview.nodes.length > 0)

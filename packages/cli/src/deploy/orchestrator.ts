@@ -80,7 +80,7 @@ export interface Orchestrator {
   /** Drains and removes the containers of a service, and releases its routes. Its volumes are kept. */
   removeService(service: ServiceKey, why: string): Promise<void>;
   /** Reports all nodes, including unmanaged ones, and how the balancers see them. */
-  status(): Promise<Overview>;
+  status(current?: Cluster): Promise<Overview>;
   /** Takes a node out of rotation and waits for its requests in flight. */
   drain(node: FoundContainer): Promise<DrainResult>;
   /** Puts a drained node back into rotation and waits until it is ready. */

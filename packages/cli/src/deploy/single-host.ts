@@ -1,7 +1,7 @@
 import { type Cluster, readCluster } from '../cluster/cluster.ts';
 import { setDrained } from '../cluster/node-status.ts';
 import { type Overview, readOverview } from '../cluster/overview/overview.ts';
-import { readerWithUnmanagedNodes } from '../cluster/unmanaged.ts';
+import { readerWithUnmanagedNodes, withUnmanagedNodes } from '../cluster/unmanaged.ts';
 import type { Engine, LogOptions } from '../engine/engine.ts';
 import type { AttachedProcess, ExecOptions } from '../engine/processes.ts';
 import type { FoundContainer } from '../model/container.ts';
@@ -78,8 +78,8 @@ export class SingleHostOrchestrator implements Orchestrator {
     await removeService(service, why, await createContext(await this.read(), this.#session));
   }
 
-  async status(): Promise<Overview> {
-    return await readOverview(await this.#readAll());
+  async status(current?: Cluster): Promise<Overview> {
+    return await readOverview(await (current ? withUnmanagedNodes(current) : this.#readAll()));
   }
 
   async drain(node: FoundContainer): Promise<DrainResult> {

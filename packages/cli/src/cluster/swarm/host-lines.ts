@@ -18,7 +18,10 @@ export async function readHostLines(
   engine: SwarmEngine,
   containers: readonly FoundContainer[],
 ): Promise<SwarmHostLine[]> {
-  const [{ hosts, services }, { encrypted = false }] = await Promise.all([engine.state(), engine.settings()]);
+  const [{ hosts, services }, { encrypted = false }] = await Promise.all([
+    engine.lastState(),
+    engine.settings(),
+  ]);
   const excluded = services.flatMap(({ Spec }) => excludedHosts(Spec));
   const balancerOn = (host: SwarmHost | undefined) =>
     liveBalancers(containers).find((each) => each.host === host?.name);

@@ -164,9 +164,12 @@ export class SwarmOrchestrator extends SingleHostOrchestrator implements SwarmOp
     await super.removeService(key, why);
   }
 
-  override async status(): Promise<Overview> {
-    const { containers } = await this.read();
-    const [overview, swarm] = await Promise.all([super.status(), readHostLines(this.#engine, containers)]);
+  override async status(current?: Cluster): Promise<Overview> {
+    const cluster = current ?? (await this.read());
+    const [overview, swarm] = await Promise.all([
+      super.status(cluster),
+      readHostLines(this.#engine, cluster.containers),
+    ]);
     return { ...overview, swarm };
   }
 

@@ -56,6 +56,7 @@ export class SwarmEngine extends DockerEngine {
   readonly #templates = new Map<string, TaskTemplate>();
   /** The containers of the cluster's nodes that are tasks on the manager, by task ID. */
   #local = new Map<string, EngineContainer>();
+  #lastState: SwarmState | undefined;
 
   constructor(manager: DockerEngine, cluster: string, managerId: string, progress: Progress) {
     super(manager.docker, manager.host, manager.variables);
@@ -68,12 +69,18 @@ export class SwarmEngine extends DockerEngine {
   /** Reads the Swarm. The methods for containers accept the IDs of its tasks from then on. */
   async state(): Promise<SwarmState> {
     const state = await this.api.read();
+    this.#lastState = state;
     for (const { ID, Spec } of state.services) this.#templates.set(ID, Spec.TaskTemplate);
     for (const task of state.tasks) {
       this.#tasks.set(task.ID, task);
       this.#templates.set(task.ID, task.Spec);
     }
     return state;
+  }
+
+  /** The state that was read last, such as for the list of containers. */
+  async lastState(): Promise<SwarmState> {
+    return this.#lastState ?? (await this.state());
   }
 
   override async containers(): Promise<EngineContainer[]> {
