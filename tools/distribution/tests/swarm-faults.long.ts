@@ -2,13 +2,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isHarmed, KINDS, type RequestRecord } from '@rollcall/churn';
 import { AcmeServer, request, Stage, until } from '@rollcall/testkit';
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import { removeNamed } from './named.ts';
+import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
+import { randomLetters, removeNamed } from './named.ts';
 import { hostImage } from './nested-engine.ts';
 import { certificateAt, FAILING_COMMAND, requestsDuring, respondingAt, SwarmApp } from './swarm-app.ts';
 import { joinSwarm, type Machine, SwarmMachines, untilHostIs } from './swarm-machines.ts';
 
 const ALL = ['one', 'three', 'two'];
+
+const withHealthCheck = (command: string) => ({ services: { web: { healthcheck: { test: command } } } });
 
 // The tests build on each other: each starts from the state that the previous one left.
 let stage: Stage;
@@ -31,6 +33,12 @@ afterAll(async () => {
   await stage?.close();
 });
 
+afterEach(async ({ task }) => {
+  if (task.result?.state !== 'fail') return;
+  const script = 'docker node ls; docker service ps --no-trunc $(docker service ls --quiet)';
+  console.log(await one.engine.run('sh', '-c', script).catch(String), await app.run('ps'));
+});
+
 async function harmedBy(change: () => Promise<unknown>, entries = machines.all): Promise<RequestRecord[]> {
   const requests = await requestsDuring(entries, change);
   console.log(`${requests.filter(isHarmed).length} of ${requests.length} requests harmed`);
@@ -49,6 +57,46 @@ async function untilAllServe(): Promise<void> {
 /** Only requests that were at the lost host, or were sent there within 2 s, may fail, and only if they cannot be retried. */
 function expectOnlyInFlight(harmed: readonly RequestRecord[], faultAt: number): void {
   expect(harmed.filter(({ kind, sentAt }) => KINDS[kind].repeatable || sentAt > faultAt + 2_000)).toEqual([]);
+}
+
+/** Reads from the balancers' histories when they took a node out of rotation. */
+async function expectOutOfRotation(
+  node: string,
+  faultAt: number,
+  entries: readonly Machine[],
+): Promise<void> {
+  for (const machine of entries) {
+    const balancer = await machine.docker('ps', '--quiet', '--filter', 'label=rollcall.prefix=ha');
+    const history = JSON.parse(await machine.docker('exec', balancer, 'cat', '/run/rollcall/stories.json'));
+    const events: { at: string; what: string }[] = history[node] ?? [];
+    const sinceApplied = events.slice(
+      events.findLastIndex(({ what }) => what === 'applied' || what === 'returned') + 1,
+    );
+    const ms = Date.parse(sinceApplied.find(({ what }) => what === 'unreachable')?.at ?? '') - faultAt;
+    console.log(`out of rotation at ${machine.name} after ${ms} ms`);
+    // On a busy machine, a balancer waits 5 s for a heartbeat instead of 1.1 s.
+    expect.soft(ms, JSON.stringify(events)).toBeLessThan(6_000);
+  }
+}
+
+/** Gives one of Rollcall's images on the manager another layer. */
+async function rebuild(image: string): Promise<void> {
+  await one.engine.container.writeFiles({
+    '/context/Dockerfile': `FROM ${image}\nCOPY Dockerfile /opt/newer-${randomLetters()}\n`,
+  });
+  await one.docker('build', '--quiet', '--tag', image, '/context');
+}
+
+async function withThreeCutOff(action: () => Promise<void>): Promise<void> {
+  const peers = await Promise.all([one.address(), two.address()]);
+  await three.dropping(['--source', peers.join()], action);
+  await untilHostIs('ready', one, three);
+}
+
+async function untilNothingRuns(machine: Machine): Promise<void> {
+  await until(`no container on ${machine.name}`, () => machine.docker('ps', '--format', '{{.Names}}'), {
+    accept: (names) => names === '',
+  });
 }
 
 test('a cluster moves from one host to a Swarm with its data and certificate', async () => {
@@ -95,12 +143,14 @@ test('a third host costs a join and a deploy', async () => {
 });
 
 test('a deploy, a rollback, a restart and scaling lose no request', async () => {
+  await app.configure({}, withHealthCheck('test "$$VERSION in $$PWD" = "2 in /app"'));
   await app.set({ VERSION: '2' });
   const harmed = await harmedBy(async () => {
     for (const line of ['deploy', 'rollback', 'restart web', 'scale 5', 'scale 3']) await app.succeed(line);
   });
   expect(harmed).toEqual([]);
   expect((await app.nodes('web')).map(({ container }) => container?.release)).toEqual([1, 1, 1]);
+  await app.configure({});
   await app.set({ VERSION: '1' });
 });
 
@@ -113,6 +163,19 @@ test('versions that respond with 500 or crash are rolled back', async () => {
   });
   expect(harmed.filter(({ why }) => !why?.includes('500'))).toEqual([]);
   await app.set({ WEB_COMMAND: '' });
+});
+
+test('a version that fails a custom health check replaces no node', async () => {
+  const names = async () => (await app.nodes('web')).map(({ node }) => node).sort();
+  const before = await names();
+  await app.configure({}, withHealthCheck('echo "version $$VERSION in $$PWD"; false'));
+  const harmed = await harmedBy(async () => {
+    const output = await app.run('deploy --ready-limit 20');
+    // Two nodes are replaced first, so at least one of them is on another host.
+    expect(output).toMatch(/(: its health check fails: version 1 in \/app\n.*){2}rolled back.*exit 1/s);
+  }).finally(() => app.configure({}));
+  expect(harmed).toEqual([]);
+  expect(await names()).toEqual(before);
 });
 
 test('an interrupted deploy of a version that never becomes ready loses no request', async () => {
@@ -131,12 +194,7 @@ test('an interrupted deploy of a version that never becomes ready loses no reque
 
 test('an upgrade loses no request', async () => {
   const before = [...(await app.nodes(null)), ...(await app.nodes('worker'))].map(({ node }) => node);
-  for (const image of ['rollcall/haproxy', 'rollcall/runtime']) {
-    await one.engine.container.writeFiles({
-      '/context/Dockerfile': `FROM ${image}\nCOPY Dockerfile /opt/newer\n`,
-    });
-    await one.docker('build', '--quiet', '--tag', image, '/context');
-  }
+  for (const image of ['rollcall/haproxy', 'rollcall/runtime']) await rebuild(image);
   expect(await harmedBy(() => app.succeed('upgrade'))).toEqual([]);
   const after = [...(await app.nodes(null)), ...(await app.nodes('worker'))];
   expect(after.filter(({ node }) => before.includes(node))).toEqual([]);
@@ -161,17 +219,19 @@ test('a link with a low MTU is reported by name', async () => {
 });
 
 test('a host that is cut off costs only its requests in flight, blocks no command, and returns', async () => {
-  const peers = (await Promise.all([one.address(), two.address()])).join();
+  const node = await app.nodeOn(three, 'web');
   let cutAt = 0;
   const cut = async () => {
-    await three.dropping(['--source', peers], async () => {
+    await withThreeCutOff(async () => {
       cutAt = Date.now();
+      // The commands would keep the machine busy, which delays the balancers' verdict.
+      await sleep(2_000);
       for (const line of ['ps', 'logs', 'why /']) await app.succeed(line);
       await untilHostIs('down', one, three);
+      await expectOutOfRotation(node, cutAt, [one, two]);
       expect(await app.succeed('ps')).toContain('three: it is down');
       await until('a replacement', async () => (await respondingAt(one)).length === 3);
     });
-    await untilHostIs('ready', one, three);
     await untilAllServe();
   };
   expectOnlyInFlight(await harmedBy(cut, [one, two]), cutAt);
@@ -180,11 +240,13 @@ test('a host that is cut off costs only its requests in flight, blocks no comman
 });
 
 test('a host that is killed costs only its requests in flight, misses a deploy, and returns', async () => {
+  const node = await app.nodeOn(three, 'web');
   let killedAt = 0;
   const kill = async () => {
     await three.engine.container.kill();
     killedAt = Date.now();
     await untilHostIs('down', one, three);
+    await expectOutOfRotation(node, killedAt, [one, two]);
     await app.set({ VERSION: '3' });
     expect(await app.succeed('deploy')).toContain('the host three is down');
     await three.engine.container.start();
@@ -215,7 +277,9 @@ test('the other hosts serve while the manager is down, and its database starts o
 test('every host serves the certificate of a CA that validates at only one of them', async () => {
   const ca = await AcmeServer.start({ stage, network: machines.network });
   const { ROLLCALL_HTTPS: _isOn, ...variables } = ca.variables;
-  const route = 'two.rollcall.test';
+  const host = 'two.rollcall.test';
+  // The later tests send their requests to the other routes.
+  const route = `/,shop.localhost,${host}`;
   await app.configure(
     {},
     { cluster: { 'balancer-env': variables }, services: { web: { 'x-rollcall': { route } } } },
@@ -224,7 +288,20 @@ test('every host serves the certificate of a CA that validates at only one of th
   await until('the certificate at every balancer', () => app.succeed('ps'), {
     accept: (report) => /^two.rollcall.test +Pebble[^;]*left$/m.test(report),
   });
-  expect(new Set(await Promise.all(machines.all.map((each) => certificateAt(each, route)))).size).toBe(1);
+  expect(new Set(await Promise.all(machines.all.map((each) => certificateAt(each, host)))).size).toBe(1);
+});
+
+test("a host that has missed the balancers' image refuses clients until the next deploy", async () => {
+  await withThreeCutOff(async () => {
+    await rebuild('rollcall/haproxy');
+    await untilHostIs('down', one, three);
+    await until('a replacement', async () => (await respondingAt(one)).length === 3);
+    expect(await app.succeed('upgrade')).toContain("the host three lacks the balancers' new image");
+  });
+  await untilNothingRuns(three);
+  await expect(request(three.url)).rejects.toThrow(/ECONNRE|hang up/);
+  expect(await app.succeed('deploy')).toContain('added three to the cluster');
+  await untilAllServe();
 });
 
 test('with a registry, a deploy needs no connection to the other hosts', async () => {
@@ -253,4 +330,31 @@ test('with a registry, a deploy needs no connection to the other hosts', async (
   });
   expect(await harmedBy(() => app.succeed('deploy'))).toEqual([]);
   expect(await app.hostsOf('web')).toEqual(ALL);
+  for (const machine of machines.all) {
+    const id = await machine.docker('ps', '--quiet', '--filter', 'label=rollcall.prefix=web');
+    expect(await machine.docker('inspect', '--format', '{{.Config.Image}}', id)).toContain(
+      ':5000/shop@sha256:',
+    );
+  }
+});
+
+test('the cluster moves back to one host with its data and certificate, even if the first down fails', async () => {
+  const certificate = await certificateAt(one);
+  const starts = await app.succeed('exec db -- cat /data/starts');
+  await app.configure(false);
+  expect(await app.run('deploy')).toMatch(/runs on a Swarm.*Anonymous volumes are not reattached.*exit 1/s);
+  const sleeper = ['--entrypoint', '/opt/rollcall/bin/sleep', 'rollcall/runtime', '600'];
+  const stranger = await one.docker('run', '--detach', '--network', app.name, ...sleeper);
+  expect(await app.run('down')).toContain('NETWORK_IN_USE');
+  for (const kind of ['secret', 'config'])
+    expect(await one.docker(kind, 'ls', '--format', '{{.Name}}')).toBe(`${app.name}.https-secret`);
+  await one.docker('rm', '--force', stranger);
+  expect(await app.succeed('down')).toContain(`${app.name} is down`);
+  await app.succeed('deploy');
+  expect(await respondingAt(one)).toEqual(['s1', 's2', 's3']);
+  await until('the same certificate', () => certificateAt(one), {
+    accept: (serial) => serial === certificate,
+  });
+  expect(await app.succeed('exec db -- cat /data/starts')).toBe(`start\n${starts}`);
+  for (const machine of [two, three]) await untilNothingRuns(machine);
 });
