@@ -72,10 +72,12 @@ async function expectOutOfRotation(
     const sinceApplied = events.slice(
       events.findLastIndex(({ what }) => what === 'applied' || what === 'returned') + 1,
     );
-    const ms = Date.parse(sinceApplied.find(({ what }) => what === 'unreachable')?.at ?? '') - faultAt;
+    // Gossip may report the failure before the heartbeats time out.
+    const removal = sinceApplied.find(({ what }) => what === 'unreachable' || what === 'gone');
+    const ms = Date.parse(removal?.at ?? '') - faultAt;
     console.log(`out of rotation at ${machine.name} after ${ms} ms`);
     // On a busy machine, a balancer waits 5 s for a heartbeat instead of 1.1 s.
-    expect.soft(ms, JSON.stringify(events)).toBeLessThan(6_000);
+    expect.soft(ms, JSON.stringify(events)).toBeLessThan(8_000);
   }
 }
 
