@@ -37,14 +37,15 @@ export async function applyBalancers(desired: NodeImage, context: SwarmContext):
   const [clientPorts, statsPort] = [ports.slice(0, -1), ports.at(-1)];
   await openPorts(clientPorts, balancer, spec, before, context);
   if (statsPort) await openStatsPort(statsPort, balancer, context);
+  // This precedes the update, after which a resumed command could not tell that the image is new.
+  const { Image } = spec.TaskTemplate.ContainerSpec;
+  if (Image !== current?.Spec.TaskTemplate.ContainerSpec.Image) await dismissHostsWithout(Image, context);
   try {
     if (isChanged) await replaceBalancers(spec, before, context);
     else await untilConverged([spec], before, context);
   } finally {
     if (!context.signal.aborted) await closeUnusedPorts(context);
   }
-  if (spec.TaskTemplate.ContainerSpec.Image !== current?.Spec.TaskTemplate.ContainerSpec.Image)
-    await dismissHostsWithout(spec.TaskTemplate.ContainerSpec.Image, context);
   return isChanged;
 }
 
@@ -80,11 +81,25 @@ export async function replaceBalancers(
 }
 
 /** A successor finds the mark in its host's state volume, and leaves the clients to its predecessor until it has joined. */
-async function markServingBalancers({ engine, read }: SwarmContext): Promise<void> {
+async function markServingBalancers(context: SwarmContext): Promise<void> {
+  const { engine, read } = context;
   await all(liveBalancers((await read()).containers), async (balancer) => {
-    const isServing = balancerView(await readStatus(engine, balancer))?.servers.some(({ up }) => up);
+    const status = await readStatus(engine, balancer);
+    // A broken balancer may be replaced, unlike one that is only unreachable.
+    if (!status) await requireLinks(context);
+    const isServing = balancerView(status)?.servers.some(({ up }) => up);
     const change = isServing ? ['touch'] : ['rm', '-f'];
-    await engine.exec(balancer.id, ['/opt/rollcall/bin/busybox', ...change, OTHERS_SERVE]);
+    const result = await engine.exec(balancer.id, ['/opt/rollcall/bin/busybox', ...change, OTHERS_SERVE]);
+    if (isServing && result?.exitCode !== 0) {
+      const why = result?.stderr.trim() ?? 'it is not responding';
+      throw new CliError(
+        'HOST_UNREACHABLE',
+        `cannot prepare the replacement of ${balancer.node} on ${balancer.host}: ${why}`,
+        {
+          advice: 'Check that host in `rollcall ps`, then run the same command again.',
+        },
+      );
+    }
   });
 }
 

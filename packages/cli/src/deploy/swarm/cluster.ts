@@ -104,10 +104,13 @@ export async function removeFromSwarm(
     await all(finished, ({ id }) => host.remove(id));
     await all(volumes, (volume) => host.removeVolume(volume));
   });
-  for (const host of hosts.filter((each) => each.isMember && !isActive(each)))
+  // A host that has missed an upgrade is no longer a member, but still has them.
+  for (const host of hosts.filter((each) => !isActive(each))) {
+    const state = host.state === 'ready' ? 'not in the cluster' : host.state;
     progress.warn(
-      `the host ${host.name} is ${host.state}, and keeps the cluster's images, volumes and certificates.`,
+      `the host ${host.name} is ${state}, so no images, volumes or certificates are removed there.`,
     );
+  }
   if (keepsCertificates && (await engine.volumes.exists(certificatesVolume(name))))
     progress.print(`Certificates are kept in the volume ${certificatesVolume(name)} on each host.\n`);
   await images.prune([], hosts.filter(isActive));

@@ -5,12 +5,18 @@ import { PREFIX_LABEL } from '../../engine/swarm/tasks.ts';
 import type { ImageHost } from '../../images/obtain.ts';
 import type { SwarmHost } from '../../model/swarm.ts';
 import { recordedProgress } from '../../model/test-progress.ts';
+import { replaceBalancers } from './balancers.ts';
 import type { SwarmContext } from './context.ts';
 import { spreadNodes } from './hosts.ts';
 import { pullOnHosts } from './pull-job.ts';
 import { removeServices } from './wait.ts';
 
 vi.mock('../readiness/wait.ts');
+vi.mock('../readiness/serving.ts');
+vi.mock('../../cluster/node-status.ts', () => ({
+  readStatus: async () => ({}),
+  balancerView: () => ({ servers: [{ up: true }] }),
+}));
 
 const HOSTS = ['one', 'two'].map((name) => ({ id: name, name, state: 'ready', isMember: true }) as SwarmHost);
 
@@ -81,4 +87,15 @@ it('leaves no extra replica if it is interrupted while it evens out the nodes', 
   onWait(() => controller.abort());
   await expect(spreadNodes(context)).rejects.toThrow('aborted');
   expect(service.Spec.Mode).toEqual({ Replicated: { Replicas: 2 } });
+});
+
+it('keeps a serving balancer if its successor cannot be told to wait', async () => {
+  const { context, service } = stuckSwarm();
+  const balancer = { node: 'ha-a', host: 'two', role: 'balancer', state: 'running' };
+  Object.assign(context, { read: async () => ({ containers: [balancer] }) });
+  Object.assign(context.engine, { exec: async () => undefined });
+  await expect(replaceBalancers(web(3), await context.engine.state(), context)).rejects.toThrow(
+    'cannot prepare the replacement of ha-a on two: it is not responding',
+  );
+  expect(service.Spec).toEqual(web(2));
 });
