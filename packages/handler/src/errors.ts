@@ -1,7 +1,7 @@
 /** Every error of this package: its code, and what to do about it. docs/reference/errors.md lists them. */
 export const HANDLER_ERRORS = {
   BAD_CONFIGURATION:
-    'Fix each reported variable or file. docs/reference/configuration.md lists all variables.',
+    'Fix each reported variable or file. The configuration reference in the manual lists all variables.',
   BAD_ROLE: "Fix the reported problem. The role's package must export defineHandler({…}) as its default.",
   NOT_PREPARED:
     'Start the container with its entrypoint, /init, which creates the directory, and check that /run has free space.',

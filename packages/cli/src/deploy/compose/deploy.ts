@@ -195,7 +195,7 @@ async function planServices(
       `the image ${image} of ${service} does not contain the Rollcall runtime`,
       {
         advice:
-          'Build it `FROM rollcall/webapp`, or copy rollcall/runtime into it: see docs/guides/compose.md.',
+          'Build it `FROM rollcall/webapp`, or copy rollcall/runtime into it: see the Compose guide in the manual.',
       },
     );
   });

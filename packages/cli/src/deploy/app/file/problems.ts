@@ -44,7 +44,7 @@ export function problemLines(
 
 export function invalidFile(lines: readonly string[]): CliError {
   return new CliError('APP_FILE_INVALID', `the Compose file has ${counted(lines.length, 'problem')}`, {
-    advice: [...lines, 'Nothing was changed. See docs/reference/app-file.md for the supported keys.'],
+    advice: [...lines, 'Nothing was changed. The app file reference in the manual lists the supported keys.'],
   });
 }
 
