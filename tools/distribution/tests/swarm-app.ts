@@ -8,6 +8,7 @@ import { expect } from 'vitest';
 import { dockerCommand, dockerTool } from './docker-tool.ts';
 import { randomLetters } from './named.ts';
 import type { Machine, SwarmMachines } from './swarm-machines.ts';
+import { SwarmOverview } from './swarm-overview.ts';
 import { Terminal } from './terminal.ts';
 
 /** The balancers' own CA issues its certificate. */
@@ -54,14 +55,6 @@ secrets: { token: { environment: TOKEN } }
 
 /** A version whose app passes its health check, and responds with 500 to everything else. */
 export const FAILING_COMMAND = `node -e 'require("http").createServer((q, r) => r.writeHead(q.url === "/health" ? 200 : 500).end()).listen(3000)'`;
-
-interface Line {
-  readonly node: string;
-  readonly role: string;
-  readonly service: string | null;
-  readonly container: { readonly host: string; readonly release?: number } | null;
-  readonly seenBy: Readonly<Record<string, { readonly state: string; readonly up: boolean } | null>>;
-}
 
 /** An app with web nodes, workers, a database and a migration, and a terminal in its directory. */
 export class SwarmApp {
@@ -135,21 +128,8 @@ export class SwarmApp {
     return output;
   }
 
-  /** The lines of `ps` for a service, or for the balancers. */
-  async nodes(service: string | null): Promise<Line[]> {
-    const { nodes } = JSON.parse(await this.#terminal.run('rollcall ps --json')) as { nodes: Line[] };
-    return nodes.filter((line) => line.service === service && line.container);
-  }
-
-  /** The sorted hosts of a service's nodes. */
-  async hostsOf(service: string | null): Promise<(string | undefined)[]> {
-    return (await this.nodes(service)).map(({ container }) => container?.host).sort();
-  }
-
-  async nodeOn({ name }: Machine, service: string | null): Promise<string> {
-    const line = (await this.nodes(service)).find(({ container }) => container?.host === name);
-    if (!line) throw new Error(`${name} has no node of ${service}`);
-    return line.node;
+  async ps(): Promise<SwarmOverview> {
+    return new SwarmOverview(await this.#terminal.run('rollcall ps --json'));
   }
 
   async #write(file: string, text: string): Promise<void> {

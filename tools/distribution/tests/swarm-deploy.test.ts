@@ -5,6 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { removeNamed } from './named.ts';
 import { certificateAt, FAILING_COMMAND, requestsDuring, respondingAt, SwarmApp } from './swarm-app.ts';
 import { joinSwarm, type Machine, SwarmMachines } from './swarm-machines.ts';
+import type { SwarmOverview } from './swarm-overview.ts';
 
 // The tests build on each other: each starts from the state that the previous one left.
 let stage: Stage;
@@ -12,6 +13,8 @@ let machines: SwarmMachines;
 let manager: Machine;
 let worker: Machine;
 let app: SwarmApp;
+/** The nodes of the first release. */
+let first: SwarmOverview;
 
 beforeAll(async () => {
   stage = await Stage.open('swarm-deploy');
@@ -29,8 +32,11 @@ afterAll(async () => {
 const harmedBy = async (change: () => Promise<unknown>) =>
   (await requestsDuring(machines.all, change)).filter(isHarmed);
 
-async function expectAllServing(): Promise<void> {
-  const nodes = (await app.nodes('web')).map(({ node }) => node).sort();
+async function expectAllServing(overview: SwarmOverview): Promise<void> {
+  const nodes = overview
+    .nodes('web')
+    .map(({ node }) => node)
+    .sort();
   for (const machine of machines.all) {
     await until(`${nodes} at ${machine.name}`, () => respondingAt(machine), {
       accept: (seen) => `${seen}` === `${nodes}`,
@@ -47,8 +53,9 @@ test('one command deploys the app to every host', async () => {
   await manager.docker('swarm', 'init', '--dispatcher-heartbeat', '30s');
   await joinSwarm(manager, worker);
   expect(await app.succeed('deploy')).toMatch(/add the host two.*first-token.*runs release 1/s);
-  for (const service of [null, 'web', 'worker']) expect(await app.hostsOf(service)).toEqual(['one', 'two']);
-  await expectAllServing();
+  first = await app.ps();
+  for (const service of [null, 'web', 'worker']) expect(first.hostsOf(service)).toEqual(['one', 'two']);
+  await expectAllServing(first);
   await until('one certificate at both', () => Promise.all(machines.all.map((each) => certificateAt(each))), {
     accept: ([one, two]) => one === two,
   });
@@ -59,9 +66,9 @@ test('a node on another host has its variables and secrets, and reaches the data
   const script = `const get = async (url) => (await fetch(url)).text();
     Promise.all([get("http://db:8000/starts"), get("http://web/health")]).then((all) =>
       console.log(process.env.GREETING, fs.readFileSync("/run/secrets/token", "utf8"), ...all));`;
-  const output = await app.succeed(`exec ${await app.nodeOn(worker, 'web')} -- node -e '${script}'`);
+  const output = await app.succeed(`exec ${first.nodeOn(worker, 'web')} -- node -e '${script}'`);
   expect(output).toContain('Hello, {{.Name}} first-token start\n {"healthy":true}');
-  const ca = await app.succeed(`exec ${await app.nodeOn(manager, null)} -- cat /run/rollcall/local-ca.pem`);
+  const ca = await app.succeed(`exec ${first.nodeOn(manager, null)} -- cat /run/rollcall/local-ca.pem`);
   expect(ca).toContain('BEGIN CERTIFICATE');
   expect(await app.succeed('run web -- cat /run/secrets/token')).toContain('first-token');
   expect(await manager.docker('service', 'inspect', `${app.name}_web`)).not.toContain('first-token');
@@ -70,7 +77,7 @@ test('a node on another host has its variables and secrets, and reaches the data
 test("logs come from other hosts, and show a client's real address", async () => {
   await request(`${worker.url}/health`);
   const { IPAM } = await stage.docker.getNetwork(machines.network).inspect();
-  const balancer = await app.nodeOn(worker, null);
+  const balancer = first.nodeOn(worker, null);
   const line = await until('the request in the log', async () =>
     (await app.succeed(`logs ${balancer}`))
       .split('\n')
@@ -81,9 +88,9 @@ test("logs come from other hosts, and show a client's real address", async () =>
 });
 
 test('drain, why and maintenance work across hosts', async () => {
-  const node = await app.nodeOn(worker, 'web');
+  const node = first.nodeOn(worker, 'web');
   await app.succeed(`drain ${node}`);
-  expect(await respondingAt(worker)).toEqual([await app.nodeOn(manager, 'web')]);
+  expect(await respondingAt(worker)).toEqual([first.nodeOn(manager, 'web')]);
   expect(await app.succeed(`why ${node}`)).toContain(`${node} is not in rotation: it is drained`);
   await app.succeed(`drain ${node} --undo`);
   await app.succeed('maintenance web');
@@ -94,11 +101,14 @@ test('drain, why and maintenance work across hosts', async () => {
 test('a new image, a new secret and new balancers lose no request', async () => {
   await app.set({ VERSION: '2', TOKEN: 'second-token' });
   await app.configure({}, { cluster: { 'balancer-env': { ROLLCALL_WAIT_SECONDS: 20 } } });
-  const before = await app.nodeOn(worker, null);
   expect(await harmedBy(() => app.succeed('deploy --watch 1'))).toEqual([]);
-  expect(await app.nodeOn(worker, null)).not.toBe(before);
+  const second = await app.ps();
+  expect(second.nodeOn(worker, null)).not.toBe(first.nodeOn(worker, null));
   expect(
-    (await app.nodes('web')).map(({ container }) => [container?.host, container?.release]).sort(),
+    second
+      .nodes('web')
+      .map(({ container }) => [container?.host, container?.release])
+      .sort(),
   ).toEqual([
     ['one', 2],
     ['two', 2],
@@ -112,18 +122,18 @@ test('a version that responds with 500 is rolled back', async () => {
   });
   expect(harmed.filter(({ why }) => !why?.includes('500'))).toEqual([]);
   await app.set({ WEB_COMMAND: '' });
-  await expectAllServing();
+  await expectAllServing(await app.ps());
 });
 
 test('a host is drained and taken back without a lost request, and the database stays', async () => {
   const harmed = await harmedBy(async () => {
     expect(await app.succeed('drain --host one')).toMatch(/one is drained, and still runs ha-\w+, db/);
-    expect(await app.hostsOf('web')).toEqual(['two', 'two']);
+    expect((await app.ps()).hostsOf('web')).toEqual(['two', 'two']);
     expect(await app.run('drain --host two')).toMatch(/no other host can run the nodes.*exit 2/s);
     await app.succeed('drain --host one --undo');
   });
   expect(harmed).toEqual([]);
-  expect(await app.hostsOf('web')).toEqual(['one', 'two']);
+  expect((await app.ps()).hostsOf('web')).toEqual(['one', 'two']);
   expect(await app.succeed('exec db -- cat /data/starts')).toBe('start\nexit 0\n');
 });
 

@@ -1,4 +1,5 @@
 /** An app grows from one server to three, and lives through their faults. */
+import { cpus, loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isHarmed, KINDS, type RequestRecord } from '@rollcall/churn';
 import { AcmeServer, request, Stage, until } from '@rollcall/testkit';
@@ -47,7 +48,10 @@ async function harmedBy(change: () => Promise<unknown>, entries = machines.all):
 
 async function untilAllServe(): Promise<void> {
   await until('every host to serve from every node', async () => {
-    const nodes = (await app.nodes('web')).map(({ node }) => node).sort();
+    const nodes = (await app.ps())
+      .nodes('web')
+      .map(({ node }) => node)
+      .sort();
     expect(nodes).toHaveLength(3);
     for (const machine of machines.all) expect(await respondingAt(machine)).toEqual(nodes);
     return true;
@@ -57,6 +61,11 @@ async function untilAllServe(): Promise<void> {
 /** Only requests that were at the lost host, or were sent there within 2 s, may fail, and only if they cannot be retried. */
 function expectOnlyInFlight(harmed: readonly RequestRecord[], faultAt: number): void {
   expect(harmed.filter(({ kind, sentAt }) => KINDS[kind].repeatable || sentAt > faultAt + 2_000)).toEqual([]);
+}
+
+/** All hosts share this machine, and a balancer on an overloaded one waits 5 s for a heartbeat instead of 1.1 s. */
+async function untilCalm(): Promise<void> {
+  await until('the load average to fall', loadavg, { accept: ([load = 0]) => load < 2 * cpus().length });
 }
 
 /** Reads from the balancers' histories when they took a node out of rotation. */
@@ -76,8 +85,7 @@ async function expectOutOfRotation(
     const removal = sinceApplied.find(({ what }) => what === 'unreachable' || what === 'gone');
     const ms = Date.parse(removal?.at ?? '') - faultAt;
     console.log(`out of rotation at ${machine.name} after ${ms} ms`);
-    // On a busy machine, a balancer waits 5 s for a heartbeat instead of 1.1 s.
-    expect.soft(ms, JSON.stringify(events)).toBeLessThan(8_000);
+    expect.soft(ms, JSON.stringify(events)).toBeLessThan(2_000);
   }
 }
 
@@ -140,7 +148,7 @@ test('a third host costs a join and a deploy', async () => {
     await Promise.all([app.succeed('deploy'), logging]);
   };
   expect(await harmedBy(joinAndDeploy, [one, two])).toEqual([]);
-  expect(await app.hostsOf('web')).toEqual(ALL);
+  expect((await app.ps()).hostsOf('web')).toEqual(ALL);
   await untilAllServe();
 });
 
@@ -151,7 +159,7 @@ test('a deploy, a rollback, a restart and scaling lose no request', async () => 
     for (const line of ['deploy', 'rollback', 'restart web', 'scale 5', 'scale 3']) await app.succeed(line);
   });
   expect(harmed).toEqual([]);
-  expect((await app.nodes('web')).map(({ container }) => container?.release)).toEqual([1, 1, 1]);
+  expect((await app.ps()).nodes('web').map(({ container }) => container?.release)).toEqual([1, 1, 1]);
   await app.configure({});
   await app.set({ VERSION: '1' });
 });
@@ -168,7 +176,11 @@ test('versions that respond with 500 or crash are rolled back', async () => {
 });
 
 test('a version that fails a custom health check replaces no node', async () => {
-  const names = async () => (await app.nodes('web')).map(({ node }) => node).sort();
+  const names = async () =>
+    (await app.ps())
+      .nodes('web')
+      .map(({ node }) => node)
+      .sort();
   const before = await names();
   await app.configure({}, withHealthCheck('echo "version $$VERSION in $$PWD"; false'));
   const harmed = await harmedBy(async () => {
@@ -182,7 +194,7 @@ test('a version that fails a custom health check replaces no node', async () => 
 
 test('an interrupted deploy of a version that never becomes ready loses no request', async () => {
   await app.set({ WEB_COMMAND: 'sleep 600' });
-  const isUpdating = async () => (await app.nodes('web')).length > 3;
+  const isUpdating = async () => (await app.ps()).nodes('web').length > 3;
   const harmed = await harmedBy(async () => {
     await app.interruptDeploy('SIGINT', isUpdating);
     await untilAllServe();
@@ -195,21 +207,23 @@ test('an interrupted deploy of a version that never becomes ready loses no reque
 });
 
 test('an upgrade loses no request', async () => {
-  const before = [...(await app.nodes(null)), ...(await app.nodes('worker'))].map(({ node }) => node);
+  const before = [...(await app.ps()).nodes(null), ...(await app.ps()).nodes('worker')].map(
+    ({ node }) => node,
+  );
   for (const image of ['rollcall/haproxy', 'rollcall/runtime']) await rebuild(image);
   expect(await harmedBy(() => app.succeed('upgrade'))).toEqual([]);
-  const after = [...(await app.nodes(null)), ...(await app.nodes('worker'))];
+  const after = [...(await app.ps()).nodes(null), ...(await app.ps()).nodes('worker')];
   expect(after.filter(({ node }) => before.includes(node))).toEqual([]);
 });
 
 test('a host is drained and taken back without a lost request', async () => {
   const harmed = await harmedBy(async () => {
     await app.succeed('drain --host two');
-    expect(await app.hostsOf('web')).not.toContain('two');
+    expect((await app.ps()).hostsOf('web')).not.toContain('two');
     await app.succeed('drain --host two --undo');
   });
   expect(harmed).toEqual([]);
-  expect(await app.hostsOf('web')).toEqual(ALL);
+  expect((await app.ps()).hostsOf('web')).toEqual(ALL);
 });
 
 test('a link with a low MTU is reported by name', async () => {
@@ -221,7 +235,8 @@ test('a link with a low MTU is reported by name', async () => {
 });
 
 test('a host that is cut off costs only its requests in flight, blocks no command, and returns', async () => {
-  const node = await app.nodeOn(three, 'web');
+  const node = (await app.ps()).nodeOn(three, 'web');
+  await untilCalm();
   let cutAt = 0;
   const cut = async () => {
     await withThreeCutOff(async () => {
@@ -238,11 +253,12 @@ test('a host that is cut off costs only its requests in flight, blocks no comman
   };
   expectOnlyInFlight(await harmedBy(cut, [one, two]), cutAt);
   await app.succeed('deploy');
-  expect(await app.hostsOf('web')).toEqual(ALL);
+  expect((await app.ps()).hostsOf('web')).toEqual(ALL);
 });
 
 test('a host that is killed costs only its requests in flight, misses a deploy, and returns', async () => {
-  const node = await app.nodeOn(three, 'web');
+  const node = (await app.ps()).nodeOn(three, 'web');
+  await untilCalm();
   let killedAt = 0;
   const kill = async () => {
     await three.engine.container.kill();
@@ -257,7 +273,7 @@ test('a host that is killed costs only its requests in flight, misses a deploy, 
     await app.succeed('deploy');
   };
   expectOnlyInFlight(await harmedBy(kill, [one, two]), killedAt);
-  expect(await app.hostsOf('web')).toEqual(ALL);
+  expect((await app.ps()).hostsOf('web')).toEqual(ALL);
 });
 
 test('the other hosts serve while the manager is down, and its database starts once when it returns', async () => {
@@ -331,7 +347,7 @@ test('with a registry, a deploy needs no connection to the other hosts', async (
     hosts: { two: 'unknown-user', three: 'unknown-user' },
   });
   expect(await harmedBy(() => app.succeed('deploy'))).toEqual([]);
-  expect(await app.hostsOf('web')).toEqual(ALL);
+  expect((await app.ps()).hostsOf('web')).toEqual(ALL);
   for (const machine of machines.all) {
     const id = await machine.docker('ps', '--quiet', '--filter', 'label=rollcall.prefix=web');
     expect(await machine.docker('inspect', '--format', '{{.Config.Image}}', id)).toContain(
