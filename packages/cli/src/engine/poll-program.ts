@@ -26,8 +26,8 @@ const RESPONSE_TIMEOUT_MS = 3_000;
 const pollers = new WeakMap<Engine, Map<string, Poller>>();
 
 /**
- * Returns a program's current output; undefined if it fails or the container is not running. The first call runs the
- * program itself, and so does any call for which the loop does not respond.
+ * Returns a program's current output; undefined if it fails or the container is not running. If the loop does not
+ * respond, this runs the program itself.
  */
 export async function pollProgram(
   engine: Engine,
@@ -37,12 +37,10 @@ export async function pollProgram(
   const active = pollers.get(engine) ?? new Map<string, Poller>();
   pollers.set(engine, active);
   const key = JSON.stringify([id, loop]);
-  const poller = active.get(key);
-  if (!poller) {
-    const open = () => engine.openExec(id, loop);
-    active.set(key, new Poller(open, () => active.delete(key)));
-  }
-  const line = await poller?.request();
+  const open = () => engine.openExec(id, loop);
+  const poller = active.get(key) ?? new Poller(open, () => active.delete(key));
+  active.set(key, poller);
+  const line = await poller.request();
   if (line !== undefined) return line === '' ? undefined : line;
   const result = await execProgram(engine, id, program, args);
   return result?.exitCode === 0 ? result.stdout : undefined;

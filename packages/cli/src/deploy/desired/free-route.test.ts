@@ -21,6 +21,7 @@ function engine(service: string, routes: readonly string[], variables: Record<st
   const roleStatus = { ...nothing, services: [{ service, routes }] };
   const status = { node: 'ha', boot: 'b', role: 'balancer', phase: 'running', members: [], roleStatus };
   const partial: Partial<Engine> = {
+    openExec: async () => undefined,
     exec: async () => ({ exitCode: 0, stdout: JSON.stringify(status), stderr: '' }),
     imageVariables: async () => variables,
   };
