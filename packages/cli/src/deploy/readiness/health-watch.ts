@@ -14,6 +14,8 @@ const OUTPUT_LENGTH_MAX = 300;
 export class HealthWatch {
   readonly #engine: Engine;
   readonly #passed = new Set<string>();
+  /** The containers without a custom check, which need not be inspected again. */
+  readonly #unchecked = new Set<string>();
   /** The services with an unhealthy old node: their new nodes are no worse for failing the check. */
   readonly #exempt: ReadonlySet<string | undefined>;
 
@@ -36,15 +38,19 @@ export class HealthWatch {
    * @throws CliError `NOT_READY` when the engine has marked one unhealthy
    */
   async check(nodes: readonly FoundContainer[]): Promise<NotReady[]> {
-    const checked = nodes.filter(({ service }) => !this.#exempt.has(service));
+    const checked = nodes.filter(({ id, service }) => !this.#exempt.has(service) && !this.#unchecked.has(id));
     return (await Promise.all(checked.map((node) => this.#checkOne(node)))).flat();
   }
 
   async #checkOne(container: FoundContainer): Promise<NotReady[]> {
     const { id, node } = container;
     const health = await this.#engine.health(id);
+    if (!health) return [];
     // Rollcall's own check only repeats what the node's status says.
-    if (!health || health.command.some((word) => word.includes('/opt/rollcall/'))) return [];
+    if (health.command.some((word) => word.includes('/opt/rollcall/'))) {
+      this.#unchecked.add(id);
+      return [];
+    }
     const isUnhealthy = health.status === 'unhealthy';
     if (!isUnhealthy && (health.status === 'healthy' || this.#passed.has(id))) return [];
     // The engine's verdict may date from before the app had started, so it only counts if the check still fails.

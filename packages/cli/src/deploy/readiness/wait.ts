@@ -13,6 +13,7 @@ import { CliError } from '../../model/errors.ts';
 import type { DeployContext } from '../context.ts';
 import type { ResponseWatch } from '../responses/watch.ts';
 import { asFileKeys } from './advice.ts';
+import { CheckPace } from './check-pace.ts';
 import type { HealthWatch } from './health-watch.ts';
 import { logExcerpt } from './log-excerpt.ts';
 import { type NotReady, notReady } from './not-ready.ts';
@@ -20,10 +21,8 @@ import type { ReadyTimes } from './ready-times.ts';
 import { RunningWatch } from './running.ts';
 import { Streak, WaitTimeouts } from './timeouts.ts';
 
-/** A check lists the engine's containers, and inspects each one that is waited for. */
-const POLL_MS = 200;
-/** Checks are slow when the machine is busy. Pausing as long as one took leaves CPU time for the apps that are starting. */
-const POLL_MS_MAX = 1_000;
+/** Connecting to a node takes an exec, and over SSH also a session. */
+const CONNECT_AHEAD_MS = 1_500;
 /** The progress line truncates reasons to this length. Errors show them in full. */
 const MAX_REASON = 60;
 
@@ -36,6 +35,8 @@ export interface Verification extends Watches {
   readonly times: ReadyTimes;
   /** Earlier new nodes, which have to stay ready as well. */
   readonly others: readonly string[];
+  /** The old nodes whose status is needed right after this wait, which connects to them shortly before it ends. */
+  readonly retiring?: readonly FoundContainer[];
   readonly health: HealthWatch;
   /** The caller continues to wait, and ends the progress line itself. */
   readonly keepsProgress?: boolean;
@@ -66,11 +67,12 @@ export async function untilReady(
   verification?: Verification,
 ): Promise<void> {
   const { engine, progress, readyTimeoutMs, watchMs, signal } = context;
-  const { forMs = 0, others = [], completing = [] } = verification ?? {};
+  const { forMs = 0, others = [], completing = [], retiring = [] } = verification ?? {};
   const { running, exits } = verification ?? createWatches(engine);
   const all = [...others, ...nodes];
   const limits = new WaitTimeouts(readyTimeoutMs, completing.length > 0 ? watchMs : forMs);
   const ready = new Streak();
+  const pace = new CheckPace();
   const served = new Set(others);
   for (;;) {
     const startedAt = performance.now();
@@ -105,7 +107,9 @@ export async function untilReady(
       forMs - ready.ms(missing.length === 0),
       ...completing.map((node) => watchMs - (times?.get(node) ?? 0)),
     );
+    const endsAt = missing.length === 0 && leftMs > 0 ? performance.now() + leftMs : undefined;
     await verification?.responses?.check(inRotation, cluster);
+    if (endsAt && leftMs < CONNECT_AHEAD_MS) await readStatuses(engine, retiring);
     const hasServed = missing.length === 0 && leftMs <= 0;
     if (hasServed && !verification?.responses?.isUndecided)
       return verification?.keepsProgress ? undefined : progress.end();
@@ -123,8 +127,8 @@ export async function untilReady(
       missing.map(({ node, why }) => `${titles.get(node)} (${shortened(why)})`).join(', ') ||
         `${[...titles.values()].join(', ')} to stay healthy for ${watchMs / 1000} s`,
     );
-    const pauseMs = Math.min(POLL_MS_MAX, Math.max(POLL_MS, performance.now() - startedAt));
-    await sleep(pauseMs, undefined, { signal });
+    const now = performance.now();
+    await sleep(pace.pauseMs(now - startedAt, endsAt && endsAt - now), undefined, { signal });
   }
 }
 

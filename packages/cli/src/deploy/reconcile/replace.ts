@@ -46,9 +46,11 @@ function stopFirstNotice(service: string, old: readonly FoundContainer[]): strin
 
 async function rollOut(batches: readonly Batch[], context: DeployContext): Promise<void> {
   const old = batches.flatMap((batch) => batch.old);
-  // With `--watch 0`, a new node only has to become ready.
-  const responses = context.watchMs > 0 ? await ResponseWatch.start(old, context) : undefined;
-  const health = await HealthWatch.start(old, context.engine);
+  const [responses, health] = await Promise.all([
+    // With `--watch 0`, a new node only has to become ready.
+    context.watchMs > 0 ? ResponseWatch.start(old, context) : undefined,
+    HealthWatch.start(old, context.engine),
+  ]);
   const watches = { ...createWatches(context.engine), health, responses, times: new ReadyTimes() };
   const phases = planPhases(batches, context.watchMs);
   const attempts: Attempt[] = [];
@@ -102,7 +104,12 @@ async function startFirst(
   await untilReady(
     attempt.newNodes.filter((node) => !canaries.includes(node)),
     context,
-    { ...verification, others: [...verification.others, ...canaries], completing: canaries },
+    {
+      ...verification,
+      others: [...verification.others, ...canaries],
+      completing: canaries,
+      retiring: old.filter(isLive),
+    },
   );
   if (attempt.retired.length === 0) {
     attempt.awaited = await readyNow(old, context);
