@@ -1,7 +1,7 @@
 /** Actions on one container. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { readStatus, setDrained } from '../../cluster/node-status.ts';
+import { readStatus, readStatuses, setDrained } from '../../cluster/node-status.ts';
 import { secretPath } from '../../cluster/secrets.ts';
 import { stopSeconds } from '../../engine/create-options.ts';
 import { plainAliases } from '../../engine/extra-options.ts';
@@ -119,6 +119,22 @@ export async function drain(
     await sleep(POLL_MS, undefined, { signal });
   }
   progress.done(title, 'drained');
+}
+
+/** Waits until nodes that are being stopped have finished their requests, or until `stopping` settles. */
+export async function untilIdle(
+  containers: readonly FoundContainer[],
+  stopping: Promise<unknown>,
+  { engine }: DeployContext,
+): Promise<void> {
+  const stopped = stopping.then(() => true);
+  let busy = containers.filter(isLive);
+  while (!(await Promise.race([stopped, sleep(POLL_MS, false)]))) {
+    // An exec can fail in many ways while its container exits, and `stopping` reports an engine that fails.
+    const statuses = await readStatuses(engine, busy).catch(() => undefined);
+    if (statuses) busy = busy.filter(({ node }) => (statuses.get(node)?.phase ?? 'stopped') !== 'stopped');
+    if (busy.length === 0) return;
+  }
 }
 
 /** Reverts `drain` or `stop`. */

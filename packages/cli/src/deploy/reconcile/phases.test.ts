@@ -40,6 +40,14 @@ it.each<Partial<DesiredNodes>>([
   ]);
 });
 
+it('starts a batch while drained nodes exit, unless the size is fixed or they stop first', () => {
+  const overlaps = (more?: Partial<DesiredNodes>) =>
+    planPhases(batches(4, more), WATCH_MS).map(({ overlapsNext }) => overlapsNext);
+  expect(overlaps()).toEqual([true, true, false]);
+  expect(overlaps({ atATime: 2 })).not.toContain(true);
+  expect(overlaps({ order: 'stop-first' })).not.toContain(true);
+});
+
 it('watches a single batch for the whole time', () => {
   expect(waits(batches(1))).toEqual([[1, undefined, WATCH_MS]]);
   expect(waits(batches(3, { skipsCanary: true }))).toEqual([[3, undefined, WATCH_MS]]);

@@ -13,6 +13,8 @@ export interface Phase extends Batch {
   readonly forMs: number;
   /** No later phase starts first. */
   readonly isLast: boolean;
+  /** The next phase starts when the old nodes have drained, while they are still exiting. */
+  readonly overlapsNext: boolean;
 }
 
 /**
@@ -25,7 +27,12 @@ export function planPhases(batches: readonly Batch[], watchMs: number): Phase[] 
     const watched = batches.slice(0, index).flatMap(servicesOf);
     const needsWatch =
       batch.order === 'stop-first' || servicesOf(batch).some((each) => !watched.includes(each));
-    return { ...batch, isLast: batch === last, forMs: needsWatch ? watchMs : 0 };
+    // There is no canary with a fixed batch size, which limits the memory.
+    const overlapsNext =
+      batches[0]?.isCanary === true &&
+      batches[index + 1]?.order === 'start-first' &&
+      batch.order === 'start-first';
+    return { ...batch, isLast: batch === last, overlapsNext, forMs: needsWatch ? watchMs : 0 };
   });
   const [first, second, ...rest] = phases;
   return first?.isCanary && second?.order === 'start-first' ? [overlap(first, second), ...rest] : phases;

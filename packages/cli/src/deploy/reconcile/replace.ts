@@ -8,7 +8,7 @@ import { createWatches, readyNow, untilReady, type Verification } from '../readi
 import { ResponseWatch } from '../responses/watch.ts';
 import { all } from './all.ts';
 import { holdingRequests } from './hold.ts';
-import { create, createAndStart, drain, refreshed, remove, start, stop } from './lifecycle.ts';
+import { create, createAndStart, drain, refreshed, remove, start, stop, untilIdle } from './lifecycle.ts';
 import { type Phase, planPhases } from './phases.ts';
 import { type Attempt, rollBack } from './rollback.ts';
 import type { Batch } from './steps.ts';
@@ -62,6 +62,7 @@ async function rollOut(batches: readonly Batch[], context: DeployContext): Promi
       const attempt = newAttempt(phase);
       attempts.push(attempt);
       await (phase.order === 'stop-first' ? stopFirst : startFirst)(phase, attempt, verification, context);
+      await attempts.at(-2)?.stopping;
     }
     // After a stop-first batch, the new nodes have already served alone.
     if (!phases.at(-1)?.isLast) return;
@@ -69,6 +70,9 @@ async function rollOut(batches: readonly Batch[], context: DeployContext): Promi
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
     throw await rollBack(error, attempts, context);
+  } finally {
+    // After an interruption, the next command must not find nodes that are about to exit.
+    await Promise.allSettled(attempts.map(({ stopping }) => stopping));
   }
 }
 
@@ -115,7 +119,12 @@ async function startFirst(
     attempt.awaited = await readyNow(old, context);
     attempt.retired = isLast ? await notDrained(old, context) : old;
   }
-  await all(old, (container) => (isLast ? drain(container, context) : stopAndReport(container, context)));
+  if (isLast) {
+    await all(old, (container) => drain(container, context));
+    return;
+  }
+  attempt.stopping = all(old, (container) => stopAndReport(container, context));
+  await (phase.overlapsNext ? untilIdle(old, attempt.stopping, context) : attempt.stopping);
 }
 
 /** The old nodes stop, and then the new ones start. */

@@ -16,6 +16,8 @@ export interface Attempt {
   retired: readonly FoundContainer[];
   /** The old nodes that were ready until then. A rollback does not wait for the others. */
   awaited: readonly FoundContainer[];
+  /** Settles when the old nodes have exited, which may be during the next batch. */
+  stopping?: Promise<unknown>;
 }
 
 /**
@@ -62,6 +64,8 @@ async function rollBackStartFirst(attempts: readonly Attempt[], context: DeployC
 }
 
 async function restore(attempts: readonly Attempt[], context: DeployContext): Promise<void> {
+  // A node that is still exiting can be neither undrained nor started.
+  await Promise.allSettled(attempts.map(({ stopping }) => stopping));
   const retired = await refreshed(
     attempts.flatMap((attempt) => attempt.retired),
     context,
