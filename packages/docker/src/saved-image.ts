@@ -30,6 +30,9 @@ interface UnpackedFile {
   readonly size: number;
 }
 
+/** With the default buffer, reading would pause for each chunk that is written. */
+const WRITE_BYTES = 4 * 1024 * 1024;
+
 const manifestFile = v.pipe(
   v.string(),
   v.parseJson(),
@@ -83,7 +86,7 @@ async function unpack(archive: NodeJS.ReadableStream, directory: string, signal:
     if (type !== 'file') return void content.on('end', next).resume();
     const file = join(directory, String(files.size));
     files.set(name, { file, size });
-    pipeline(content, createWriteStream(file)).then(() => next(), next);
+    pipeline(content, createWriteStream(file, { highWaterMark: WRITE_BYTES })).then(() => next(), next);
   });
   await pipeline(archive, entries, { signal });
   return (path: string): UnpackedFile => {
