@@ -67,11 +67,22 @@ export async function ensureDebian(engine: Engine, options: DebianOptions): Prom
   if (present) return present;
   const pulled = await useOfficial(engine, tag, progress);
   if (pulled) return pulled;
+  await requireSameArchitecture(engine);
   await prepare?.();
   await importDebian(engine, tag, progress);
   const made = await findImage(engine, tag);
   if (made) return made;
   throw new ImageError('DEBIAN_FAILED', `The engine imported ${tag} but does not have it.`);
+}
+
+/** mmdebstrap installs this machine's programs, and the engine would label them with its own architecture. */
+async function requireSameArchitecture({ docker, host }: Engine): Promise<void> {
+  const { Arch } = await docker.version();
+  if (Arch === (process.arch === 'x64' ? 'amd64' : process.arch)) return;
+  throw new ImageError(
+    'DEBIAN_FAILED',
+    `This machine cannot build Debian for ${Arch}.\nPull or load ${official.name}:${official.tag} on ${host}, and try again.`,
+  );
 }
 
 async function useOfficial(
