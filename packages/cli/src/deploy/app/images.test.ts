@@ -1,4 +1,4 @@
-import { expect, it, vi } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import type { Engine } from '../../engine/engine.ts';
 import { recordedProgress } from '../../model/test-progress.ts';
 import type { Compose } from '../compose/program.ts';
@@ -7,6 +7,8 @@ import { type ImageSource, prepareImages } from './images.ts';
 
 const IMAGE = 'ghcr.io/acme/shop:1';
 const BUILT = { image: IMAGE, build: { dockerfile_inline: 'FROM scratch' } };
+/** The ID of an image for arm64. */
+const FOREIGN = 'foreign';
 
 /** @param images the ID of each name */
 function fakeEngine(host: string, images: Record<string, string>, hasDigest = false) {
@@ -15,7 +17,10 @@ function fakeEngine(host: string, images: Record<string, string>, hasDigest = fa
     architecture: async () => 'amd64',
     imageId: async (name: string) => images[name],
     finishedImage: async (name: string) => images[name] && { id: images[name], config: {} },
-    imageContent: async (name: string) => images[name] && { digest: 'a'.repeat(64), architecture: 'amd64' },
+    imageContent: async (name: string) =>
+      images[name] && { digest: 'a'.repeat(64), architecture: images[name] === FOREIGN ? 'arm64' : 'amd64' },
+    isImageComplete: async () => true,
+    containers: async () => [{ state: 'running', imageId: 'running' }],
     imageOrigin: async () => 'registry',
     images: async () => [{ id: 'old', names: [], hasDigest }],
     pushImage: vi.fn(async () => {}),
@@ -38,16 +43,17 @@ async function prepare(given: Partial<ImageSource>, { onServer = {}, wasPulled =
     platform: undefined,
     pull: 'missing',
   } as const;
+  const progress = recordedProgress();
   const images = await prepareImages(
     [{ ...source, ...given }],
     { name: 'shop', compose, engine: server as unknown as Engine },
     {
-      progress: recordedProgress(),
+      progress,
       signal: new AbortController().signal,
       connect: async () => local as unknown as Engine,
     },
   );
-  return { ...images, local, server, build };
+  return { ...images, local, server, build, progress };
 }
 
 it.each([
@@ -102,6 +108,29 @@ it.each([
   { dockerfile_inline: 'FROM alpine', pull: true },
 ])('accepts the build %j', async (build) => {
   expect((await prepare({ build })).transfers).toHaveLength(1);
+});
+
+describe('an image for another architecture than that of the server', () => {
+  it('is rejected after its pull, and pulled again by the next deploy', async () => {
+    const onServer = {};
+    const { server, deliver } = await prepare({}, { onServer });
+    server.pullImage.mockImplementation(async (name) => void Object.assign(onServer, { [name]: FOREIGN }));
+    await expect(deliver()).rejects.toThrow('is built for arm64, but server needs amd64');
+    expect((await prepare({}, { onServer })).transfers).toEqual([`pull ${IMAGE}`]);
+  });
+
+  it('is accepted if the server already runs that architecture', async () => {
+    expect((await prepare({}, { onServer: { [IMAGE]: FOREIGN, running: FOREIGN } })).transfers).toEqual([]);
+  });
+
+  it('is accepted with a warning if the file specifies its platform', async () => {
+    const { transfers, progress } = await prepare(
+      { platform: 'linux/arm64' },
+      { onServer: { [IMAGE]: FOREIGN } },
+    );
+    expect(transfers).toEqual([]);
+    expect(progress.lines.join()).toContain('server runs on amd64');
+  });
 });
 
 it('never ships an image that is named by its digest', async () => {

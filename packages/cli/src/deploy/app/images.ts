@@ -3,7 +3,7 @@ import type { Engine } from '../../engine/engine.ts';
 import { type ImageHost, otherEngine } from '../../images/obtain.ts';
 import { withTag } from '../../model/image-name.ts';
 import type { Compose } from '../compose/program.ts';
-import { parseArchitecture } from './architecture.ts';
+import { canRun, parseArchitecture } from './architecture.ts';
 import { prepareBuiltImage } from './built-image.ts';
 import type { PullPolicy } from './image-route.ts';
 import { prepareNamedImage } from './named-image.ts';
@@ -59,6 +59,11 @@ export async function prepareImages(
   const buildsFirst = sources.toSorted((a, b) => Number(!a.build) - Number(!b.build));
   for (const { service, image = `${cluster}-${service}`, build: section, platform, pull } of buildsFirst) {
     const architecture = parseArchitecture(platform) ?? native;
+    if (architecture !== native && !(await canRun(engine, architecture))) {
+      session.progress.warn(
+        `${service} has \`platform: ${platform}\`, but ${engine.host} runs on ${native}. Remove that key unless the server has emulation.`,
+      );
+    }
     const inputs = JSON.stringify([section ?? [image, pull], architecture]);
     const prepare = async () =>
       section

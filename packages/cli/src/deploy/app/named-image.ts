@@ -1,11 +1,13 @@
 /** Prepares an image that the file names, but does not build. */
 import type { Engine } from '../../engine/engine.ts';
+import type { ImageContent } from '../../engine/image-store.ts';
 import type { ImageHost } from '../../images/obtain.ts';
 import { ownName } from '../../images/own-images.ts';
 import { tryPull } from '../../images/pull.ts';
 import { isLocalName, requireImage } from '../../images/require-image.ts';
 import { shipImage } from '../../images/ship/ship.ts';
 import { CliError } from '../../model/errors.ts';
+import { canRun } from './architecture.ts';
 import type { BuildSite } from './build.ts';
 import { chooseRoute, type PullPolicy } from './image-route.ts';
 import type { PendingImage } from './pending-image.ts';
@@ -31,12 +33,14 @@ export async function prepareNamedImage(
   // Only a pull gives an image a name with a digest, so such an image is never shipped.
   const from = name.includes('@') ? engine : (engines.local ?? engine);
   if (ownName(name) !== undefined) return await prepareOwnImage(name, engine, host);
-  const [present, local, onServer, onLocal] = await Promise.all([
+  const [stored, local, onServer, onLocal] = await Promise.all([
     engine.imageContent(name),
     from.imageContent(name),
     engine.finishedImage(name),
     from.finishedImage(name),
   ]);
+  // A rejected pull leaves its image on the server, where it must not hide a corrected one.
+  const present = (await isUnfit(stored, wanted, engine)) ? undefined : stored;
   const pull = isLocalName(name) ? 'never' : wanted.pull;
   // The check may contact the registry, so it is skipped where it cannot change the route.
   const isRelevant = local !== undefined && (local.digest !== present?.digest || pull === 'always');
@@ -55,18 +59,43 @@ export async function prepareNamedImage(
       return { name, config: onLocal?.config, transfer: { summary: `send ${name}`, run: ship } };
     case 'pull':
     case 'pull-or-ship': {
-      const run = () => pullOr(route === 'pull' ? undefined : ship, wanted, engine, host);
+      const run = async () => {
+        await pullOr(route === 'pull' ? undefined : ship, wanted, engine, host);
+        // Docker pulls an image that has only one architecture, whichever that is.
+        const pulled = await engine.imageContent(name);
+        if (await isUnfit(pulled, wanted, engine)) throw wrongArchitecture(pulled, wanted, engine);
+      };
       return { name, config: onServer?.config, transfer: { summary: `pull ${name}`, isPull: true, run } };
     }
     case 'absent':
       throw absent(name, engine, ['It is never pulled. Build or load it, or add a `build` section.']);
     case 'wrong-architecture':
-      throw new CliError(
-        'IMAGE_UNFIT',
-        `the image "${name}" is built for ${local?.architecture}, but ${engine.host} needs ${architecture}`,
-        { advice: `Add a \`build\` section, or build it with \`--platform linux/${architecture}\`.` },
-      );
+      throw wrongArchitecture(local, wanted, engine);
   }
+}
+
+async function isUnfit(
+  found: ImageContent | undefined,
+  wanted: NamedImage,
+  engine: Engine,
+): Promise<boolean> {
+  // An incomplete image has an empty architecture.
+  if (!found?.architecture || found.architecture === wanted.architecture) return false;
+  return !(await canRun(engine, found.architecture));
+}
+
+function wrongArchitecture(
+  found: ImageContent | undefined,
+  { image, architecture }: NamedImage,
+  engine: Engine,
+): CliError {
+  const problem = `the image "${image}" is built for ${found?.architecture}, but ${engine.host} needs ${architecture}`;
+  return new CliError('IMAGE_UNFIT', problem, {
+    advice: [
+      `Add a \`build\` section, or build it with \`--platform linux/${architecture}\`.`,
+      `If the server has emulation, set \`platform: linux/${found?.architecture}\` instead.`,
+    ],
+  });
 }
 
 async function prepareOwnImage(name: string, engine: Engine, host: ImageHost): Promise<PendingImage> {
