@@ -34,8 +34,8 @@ import type {
   StdoutOptions,
 } from './engine.ts';
 import { engineError, isNotRunning } from './engine-error.ts';
-import { fileSize } from './file-size.ts';
 import { asContainer, asHealth, asLife, disposableVolumes } from './inspection.ts';
+import { statPath } from './path-stat.ts';
 import { parsePlatform } from './platform.ts';
 import { withVolumes } from './remount.ts';
 
@@ -205,7 +205,8 @@ export class DockerEngine extends DockerImageStore implements Engine {
   }
 
   async fileSize(id: string, path: string): Promise<number | undefined> {
-    return await this.ask(`find ${path} in a container`, fileSize(this.docker.getContainer(id), path), [404]);
+    const reading = statPath(this.docker.getContainer(id), path);
+    return (await this.ask(`find ${path} in a container`, reading, [404]))?.size;
   }
 
   async readFile(id: string, path: string): Promise<string | undefined> {

@@ -27,6 +27,7 @@ import { findOrigin } from './image-origin.ts';
 import { hasRuntime } from './image-runtime.ts';
 import type { ImageContent, ImageOrigin, ImageStore, ListedImage } from './image-store.ts';
 import { recoverImage } from './recover-image.ts';
+import { shellArchitecture } from './shell-architecture.ts';
 import type { Recipe } from './wrap-recipe.ts';
 
 const EMPTY_IMAGE = 'rollcall/empty';
@@ -88,6 +89,10 @@ export class DockerImageStore implements ImageStore {
 
   async architecture(): Promise<string> {
     return (await this.ask('report its version', this.docker.version())).Arch;
+  }
+
+  async shellArchitecture(image: string): Promise<string | undefined> {
+    return await this.ask(`read /bin/sh of the image ${image}`, shellArchitecture(this.docker, image), [404]);
   }
 
   async runsImage(containerId: string, image: string): Promise<boolean> {

@@ -47,6 +47,8 @@ export interface ImageStore {
   imageHistory(name: string): Promise<string[]>;
   /** Returns the engine's architecture, spelled as in `ImageContent`. */
   architecture(): Promise<string>;
+  /** The architecture of an image's /bin/sh; undefined unless that is an amd64 or arm64 program. */
+  shellArchitecture(image: string): Promise<string | undefined>;
   /** Whether a container was created from an image with the same content as this one. */
   runsImage(containerId: string, image: string): Promise<boolean>;
   /**

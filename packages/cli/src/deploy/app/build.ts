@@ -52,13 +52,27 @@ export async function buildImage(build: Build, site: BuildSite, host: ImageHost)
   };
   if (!local) return await buildOn(engine);
   if ((await local.architecture()) === build.architecture) return await buildOn(local);
+  const crossBuildOn = async (builder: Engine) => await requireFittingBase(await buildOn(builder), build);
   // An engine has Rollcall's images only for its own architecture.
-  const emulated = bases.length === 0 && (await buildOn(local).catch(ignoreWrongArchitecture));
+  const emulated = bases.length === 0 && (await crossBuildOn(local).catch(ignoreWrongArchitecture));
   if (emulated) return emulated;
   host.progress.print(
     `  building ${build.service} on ${engine.host}, because this machine cannot build it for ${build.architecture}\n`,
   );
-  return await buildOn(engine);
+  return await crossBuildOn(engine);
+}
+
+/** BuildKit uses a base image that has only another architecture, and labels the result with the requested one. */
+async function requireFittingBase(built: BuiltImage, { service, architecture }: Build): Promise<BuiltImage> {
+  const actual = await built.builder.shellArchitecture(built.id);
+  if (actual === undefined || actual === architecture) return built;
+  throw new CliError(
+    'BUILD_FAILED',
+    `the base image of ${service} is built for ${actual}, not ${architecture}`,
+    {
+      advice: `The image in FROM does not match the specified platform. Use one that exists for linux/${architecture}.`,
+    },
+  );
 }
 
 function ignoreWrongArchitecture(error: unknown): undefined {

@@ -19,6 +19,7 @@ function fakeEngine(host: string, images: Record<string, string>, hasDigest = fa
     finishedImage: async (name: string) => images[name] && { id: images[name], config: {} },
     imageContent: async (name: string) =>
       images[name] && { digest: 'a'.repeat(64), architecture: images[name] === FOREIGN ? 'arm64' : 'amd64' },
+    shellArchitecture: async () => 'arm64',
     isImageComplete: async () => true,
     containers: async () => [{ state: 'running', imageId: 'running' }],
     imageOrigin: async () => 'registry',
@@ -31,9 +32,13 @@ function fakeEngine(host: string, images: Record<string, string>, hasDigest = fa
 }
 
 /** This machine has an earlier image of that name. */
-async function prepare(given: Partial<ImageSource>, { onServer = {}, wasPulled = false } = {}) {
+async function prepare(
+  given: Partial<ImageSource>,
+  { onServer = {}, wasPulled = false, localArchitecture = 'amd64' } = {},
+) {
   const onLocal = { [given.image ?? IMAGE]: 'old', old: 'old', 'rollcall/debian:trixie': 'debian' };
   const [local, server] = [fakeEngine('local', onLocal, wasPulled), fakeEngine('server', onServer)];
+  local.architecture = async () => localArchitecture;
   const build = vi.fn(async () => void Object.assign(onLocal, { [IMAGE]: 'new' }));
   const compose = { build } as unknown as Compose;
   const source = {
@@ -117,6 +122,11 @@ describe('an image for another architecture than that of the server', () => {
     server.pullImage.mockImplementation(async (name) => void Object.assign(onServer, { [name]: FOREIGN }));
     await expect(deliver()).rejects.toThrow('is built for arm64, but server needs amd64');
     expect((await prepare({}, { onServer })).transfers).toEqual([`pull ${IMAGE}`]);
+  });
+
+  it('is rejected as the base of a build, which the builder labels as fitting', async () => {
+    const preparing = prepare(BUILT, { localArchitecture: 'arm64', onServer: { [IMAGE]: 'new' } });
+    await expect(preparing).rejects.toThrow('the base image of web is built for arm64, not amd64');
   });
 
   it('is accepted if the server already runs that architecture', async () => {

@@ -1,0 +1,28 @@
+import { type Docker, entriesOf } from '@rollcall/docker';
+import { statPath } from './path-stat.ts';
+
+const SHELL = '/bin/sh';
+/** The offset and the values of `e_machine` in elf(5). */
+const MACHINE_OFFSET = 18;
+const MACHINES = new Map([
+  [62, 'amd64'],
+  [183, 'arm64'],
+]);
+
+/** As `ImageStore.shellArchitecture`. Files can only be read from a container, so this creates one. */
+export async function shellArchitecture(docker: Docker, image: string): Promise<string | undefined> {
+  const container = await docker.createContainer({ Image: image, Cmd: ['/absent'] });
+  try {
+    const path = (await statPath(container, SHELL)).linkTarget || SHELL;
+    const [shell] = await entriesOf(await container.getArchive({ path }));
+    return shell && programArchitecture(shell.content);
+  } finally {
+    await container.remove({ force: true, v: true });
+  }
+}
+
+/** Undefined for anything but an amd64 or arm64 program. */
+function programArchitecture(program: Buffer): string | undefined {
+  const isElf = program.length >= MACHINE_OFFSET + 2 && program.toString('latin1', 0, 4) === '\x7fELF';
+  return isElf ? MACHINES.get(program.readUInt16LE(MACHINE_OFFSET)) : undefined;
+}
