@@ -19,7 +19,8 @@ import { logExcerpt } from './log-excerpt.ts';
 import { type NotReady, notReady } from './not-ready.ts';
 import type { ReadyTimes } from './ready-times.ts';
 import { RunningWatch } from './running.ts';
-import { Streak, WaitTimeouts } from './timeouts.ts';
+import { WaitTimeouts } from './timeouts.ts';
+import { WatchClock } from './watch-clock.ts';
 
 /** Connecting to a node takes an exec, and over SSH also a session. */
 const CONNECT_AHEAD_MS = 1_500;
@@ -71,7 +72,7 @@ export async function untilReady(
   const { running, exits } = verification ?? createWatches(engine);
   const all = [...others, ...nodes];
   const limits = new WaitTimeouts(readyTimeoutMs, completing.length > 0 ? watchMs : forMs);
-  const ready = new Streak();
+  const clock = new WatchClock();
   const pace = new CheckPace();
   const served = new Set(others);
   for (;;) {
@@ -103,8 +104,9 @@ export async function untilReady(
       progress.done(displayName(container), how);
     }
     const times = verification?.times.record(all, missing);
+    const workers = nodes.filter((node) => workerState(own.get(node)) !== undefined);
     const leftMs = Math.max(
-      forMs - ready.ms(missing.length === 0),
+      forMs - clock.ms(nodes, workers, missing),
       ...completing.map((node) => watchMs - (times?.get(node) ?? 0)),
     );
     const endsAt = missing.length === 0 && leftMs > 0 ? performance.now() + leftMs : undefined;
