@@ -111,7 +111,7 @@ export async function untilReady(
     );
     const endsAt = missing.length === 0 && leftMs > 0 ? performance.now() + leftMs : undefined;
     await verification?.responses?.check(inRotation, cluster);
-    if (endsAt && leftMs < CONNECT_AHEAD_MS) await readStatuses(engine, retiring);
+    if (endsAt && leftMs < CONNECT_AHEAD_MS) await readStatuses(engine, retiring).catch(() => undefined);
     const hasServed = missing.length === 0 && leftMs <= 0;
     if (hasServed && !verification?.responses?.isUndecided)
       return verification?.keepsProgress ? undefined : progress.end();

@@ -60,9 +60,10 @@ async function rollOut(batches: readonly Batch[], context: DeployContext): Promi
       context.signal.throwIfAborted();
       const verification = { ...watches, others: newNodes(), forMs: phase.forMs };
       const attempt = newAttempt(phase);
+      const previous = attempts.at(-1);
       attempts.push(attempt);
-      await (phase.order === 'stop-first' ? stopFirst : startFirst)(phase, attempt, verification, context);
-      await attempts.at(-2)?.stopping;
+      if (phase.order === 'stop-first') await stopFirst(phase, attempt, verification, context);
+      else await startFirst(phase, { attempt, previous }, verification, context);
     }
     // After a stop-first batch, the new nodes have already served alone.
     if (!phases.at(-1)?.isLast) return;
@@ -89,7 +90,7 @@ function newAttempt({ order, create, start, old, isNew }: Batch): Attempt {
  */
 async function startFirst(
   phase: Phase,
-  attempt: Attempt,
+  { attempt, previous }: { readonly attempt: Attempt; readonly previous: Attempt | undefined },
   verification: Verification,
   context: DeployContext,
 ): Promise<void> {
@@ -105,6 +106,8 @@ async function startFirst(
     (container) => createAndStart(container, context),
   );
   await all(phase.start, (container) => start(container, context));
+  // Nothing watches the new nodes during this wait, so it must end while this phase's old nodes still serve.
+  await previous?.stopping;
   await untilReady(
     attempt.newNodes.filter((node) => !canaries.includes(node)),
     context,
