@@ -2,6 +2,7 @@ import { type Docker, entriesOf, statusOf } from '@rollcall/docker';
 import type Dockerode from 'dockerode';
 import type { ImageConfig } from '../model/image-config.ts';
 import type { LogConfig } from './log-config.ts';
+import { withUnstartedContainer } from './unstarted-container.ts';
 
 /** Each file in it lists directories, one per line: see images/runtime/build/init.c. */
 const WRITES = '/opt/rollcall/writes';
@@ -20,14 +21,11 @@ export interface ContainerDefaults {
  */
 export async function readContainerDefaults(docker: Docker, image: string): Promise<ContainerDefaults> {
   const { Config } = await docker.getImage(image).inspect();
-  const probe = await docker.createContainer({ Image: image, Cmd: ['/absent'] });
-  try {
+  return await withUnstartedContainer(docker, { Image: image }, async (probe) => {
     const { HostConfig } = await probe.inspect();
     const log = HostConfig.LogConfig ?? { Type: '' };
     return { image: Config, log, writableDirectories: await readWritableDirectories(probe) };
-  } finally {
-    await probe.remove({ force: true, v: true });
-  }
+  });
 }
 
 async function readWritableDirectories(container: Dockerode.Container): Promise<string[]> {

@@ -8,6 +8,7 @@ import {
   statusOf,
 } from '@rollcall/docker';
 import { pruneWrapCache } from './build-cache.ts';
+import { withUnstartedContainer } from './unstarted-container.ts';
 import { ORIGINAL_TAG, type Recipe } from './wrap-recipe.ts';
 
 export const RUNTIME_IMAGE = 'rollcall/runtime';
@@ -87,14 +88,9 @@ async function build(
   return (await docker.getImage(options.t).inspect()).Id;
 }
 
-/** Whether the image contains a node's s6 services. Files can only be read from a container, so this creates one. */
+/** Whether the image contains a node's s6 services. */
 export async function hasScandir(docker: Docker, image: string): Promise<boolean> {
-  const container = await docker.createContainer({ Image: image, Cmd: ['/absent'] });
-  try {
-    return await containerHasScandir(container);
-  } finally {
-    await container.remove({ force: true, v: true });
-  }
+  return await withUnstartedContainer(docker, { Image: image }, containerHasScandir);
 }
 
 /** As `hasScandir`, for a container in any state. */

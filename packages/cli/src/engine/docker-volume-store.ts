@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import { archiveOf, type Container, type Docker, entriesOf, statusOf } from '@rollcall/docker';
-import { LOCK_LABEL } from '../model/labels.ts';
 import { engineError } from './engine-error.ts';
+import { withUnstartedContainer } from './unstarted-container.ts';
 import type { VolumeDefinition, VolumeStore } from './volume-store.ts';
 
 const MOUNT_POINT = '/rollcall-volume';
@@ -10,7 +10,6 @@ const VOLUME_LABEL = 'rollcall.volume';
 /** A temporary container that is older than this was left by an interrupted command. */
 const LEFTOVER_SECONDS = 60;
 
-/** The Engine API only reaches a volume's files through a container, so this creates one that is never started. */
 export class DockerVolumeStore implements VolumeStore {
   readonly #docker: Docker;
   readonly #host: string;
@@ -64,21 +63,14 @@ export class DockerVolumeStore implements VolumeStore {
   }
 
   async #mounted<T>(name: string, use: (container: Container) => Promise<T>): Promise<T> {
-    const Image = await this.#anyImage();
-    return await this.#attempt(`access the volume ${name}`, async () => {
-      const container = await this.#docker.createContainer({
-        Image,
-        Cmd: ['/absent'],
-        // Like a lock, it does not count as a user of its image.
-        Labels: { [VOLUME_LABEL]: name, [LOCK_LABEL]: '' },
-        HostConfig: { Binds: [`${name}:${MOUNT_POINT}`] },
-      });
-      try {
-        return await use(container);
-      } finally {
-        await container.remove({ force: true, v: true });
-      }
-    });
+    const options = {
+      Image: await this.#anyImage(),
+      Labels: { [VOLUME_LABEL]: name },
+      HostConfig: { Binds: [`${name}:${MOUNT_POINT}`] },
+    };
+    return await this.#attempt(`access the volume ${name}`, () =>
+      withUnstartedContainer(this.#docker, options, use),
+    );
   }
 
   /** Ages are relative to the newest container, because the engine's clock may differ from this machine's. */

@@ -32,6 +32,11 @@ export function healthCommand(health: Healthcheck | null | undefined, shell?: re
   };
 }
 
+/** Whether a health command is Rollcall's own, which only repeats the node's status. */
+export function isOwnCheck(command: readonly string[]): boolean {
+  return command.some((word) => word.includes('/opt/rollcall/'));
+}
+
 /** The file for a node whose `healthcheck` replaces or disables its image's. A read-only root cannot take it. */
 export function healthOverride({ extras, readOnly }: Spec) {
   if (!extras?.healthcheck?.test || readOnly) return undefined;

@@ -1,5 +1,6 @@
 import { type Docker, entriesOf } from '@rollcall/docker';
 import { statPath } from './path-stat.ts';
+import { withUnstartedContainer } from './unstarted-container.ts';
 
 const SHELL = '/bin/sh';
 /** The offset and the values of `e_machine` in elf(5). */
@@ -9,16 +10,13 @@ const MACHINES = new Map([
   [183, 'arm64'],
 ]);
 
-/** As `ImageStore.shellArchitecture`. Files can only be read from a container, so this creates one. */
+/** As `ImageStore.shellArchitecture`. */
 export async function shellArchitecture(docker: Docker, image: string): Promise<string | undefined> {
-  const container = await docker.createContainer({ Image: image, Cmd: ['/absent'] });
-  try {
+  return await withUnstartedContainer(docker, { Image: image }, async (container) => {
     const path = (await statPath(container, SHELL)).linkTarget || SHELL;
     const [shell] = await entriesOf(await container.getArchive({ path }));
     return shell && programArchitecture(shell.content);
-  } finally {
-    await container.remove({ force: true, v: true });
-  }
+  });
 }
 
 /** Undefined for anything but an amd64 or arm64 program. */

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ContainerHealth, Engine } from '../../engine/engine.ts';
+import { isOwnCheck } from '../../engine/health-file.ts';
 import { displayName, type FoundContainer } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
 import { logExcerpt } from './log-excerpt.ts';
@@ -46,8 +47,7 @@ export class HealthWatch {
     const { id, node } = container;
     const health = await this.#engine.health(id);
     if (!health) return [];
-    // Rollcall's own check only repeats what the node's status says.
-    if (health.command.some((word) => word.includes('/opt/rollcall/'))) {
+    if (isOwnCheck(health.command)) {
       this.#unchecked.add(id);
       return [];
     }

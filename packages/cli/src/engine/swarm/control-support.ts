@@ -3,6 +3,7 @@ import { settings } from '@rollcall/handler';
 import { CONTROL_LABEL } from '../../model/swarm.ts';
 import type { DockerEngine } from '../docker-engine.ts';
 import { engineError } from '../engine-error.ts';
+import { withUnstartedContainer } from '../unstarted-container.ts';
 import { isWrapped, parseWrapLabel } from '../wrap-label.ts';
 
 const HANDLER_DIRECTORY = '/opt/rollcall/node_modules/@rollcall/handler';
@@ -23,11 +24,8 @@ export async function hasControlPort(engine: DockerEngine, imageId: string): Pro
 
 /** No label describes a runtime that was copied in by hand, or whose image is gone, so this searches its code. */
 async function readsControlKey({ docker }: DockerEngine, imageId: string): Promise<boolean> {
-  const container = await docker.createContainer({ Image: imageId, Cmd: ['/absent'] });
-  try {
+  return await withUnstartedContainer(docker, { Image: imageId }, async (container) => {
     const files = await entriesOf(await container.getArchive({ path: HANDLER_DIRECTORY }));
     return files.some(({ content }) => content.includes(settings.controlKey.name));
-  } finally {
-    await container.remove({ force: true, v: true });
-  }
+  });
 }

@@ -2,7 +2,7 @@
 import type { Spec } from '../../model/container.ts';
 import type { ImageConfig } from '../../model/image-config.ts';
 import type { ContainerHealth } from '../engine.ts';
-import { healthCommand } from '../health-file.ts';
+import { healthCommand, isOwnCheck } from '../health-file.ts';
 import { NS_PER_SECOND, type Task } from './objects.ts';
 
 type CustomCheck = Pick<ContainerHealth, 'command' | 'timeoutMs'>;
@@ -25,7 +25,7 @@ const BOTH_CHECKS = [
 export function customCheck({ extras }: Spec, { Healthcheck, Shell }: ImageConfig): CustomCheck | undefined {
   const { test, timeoutMs } = extras?.healthcheck ?? {};
   const check = healthCommand({ ...Healthcheck, ...(test?.length && { Test: test }) }, Shell);
-  if (!check || check.command.some((word) => word.includes('/opt/rollcall/'))) return undefined;
+  if (!check || isOwnCheck(check.command)) return undefined;
   return { command: check.command, timeoutMs: timeoutMs || check.timeoutMs };
 }
 

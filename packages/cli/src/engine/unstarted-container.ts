@@ -1,0 +1,22 @@
+import type { Container, Docker } from '@rollcall/docker';
+import type Dockerode from 'dockerode';
+import { LOCK_LABEL } from '../model/labels.ts';
+
+/**
+ * Provides a temporary container that is never started, because the Engine API reaches the files of an image or a
+ * volume only through a container.
+ */
+export async function withUnstartedContainer<T>(
+  docker: Docker,
+  options: Dockerode.ContainerCreateOptions,
+  use: (container: Container) => Promise<T>,
+): Promise<T> {
+  // Like a lock, it does not count as a user of its image, even if a killed command leaves it behind.
+  const Labels = { ...options.Labels, [LOCK_LABEL]: '' };
+  const container = await docker.createContainer({ ...options, Cmd: ['/absent'], Labels });
+  try {
+    return await use(container);
+  } finally {
+    await container.remove({ force: true, v: true });
+  }
+}
