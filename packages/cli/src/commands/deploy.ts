@@ -52,8 +52,8 @@ export const deploy = defineCommand({
       'the host in x-rollcall, runs before-deploy, and changes the services in depends_on order. If a service ' +
       'fails, all of them return to the current release.',
     'New nodes start first, under new names. Once they have stayed healthy for --watch seconds, the old nodes' +
-      ' are drained and removed. A node with an exclusive writable volume stops before its successor starts, ' +
-      'and the balancers hold its requests in the meantime.',
+      ' are drained, and removed after the new ones have served alone for as long. A node with an exclusive ' +
+      'writable volume stops before its successor starts, and the balancers hold its requests in the meantime.',
     'The deploy is rolled back if a new node crashes, does not become ready, or returns significantly more ' +
       '5xx responses than the old nodes.',
     'With --compose, Compose keeps managing the containers. The command replaces those that differ from the file, for the given ' +

@@ -1,4 +1,5 @@
 import { add } from './add.ts';
+import { completion } from './completion.ts';
 import { deploy } from './deploy.ts';
 import { down } from './down.ts';
 import { drain } from './drain.ts';
@@ -21,12 +22,12 @@ import { upgrade } from './upgrade.ts';
 import { why } from './why.ts';
 import { wrap } from './wrap.ts';
 
-/** The commands in the order of the help. The parser adds `completion`. */
+/** The commands in the order of the help. */
 export const commandGroups: Readonly<Record<string, readonly Command[]>> = {
   'Everyday commands': [deploy, up, ps, logs, releases, rollback, scale, why, down],
   'Container commands': [run, exec, restart],
   'Traffic commands': [drain, maintenance, add, remove],
-  'Setup commands': [init, upgrade, wrap, images, render],
+  'Setup commands': [init, upgrade, wrap, images, render, completion],
 };
 
 export const commands: readonly Command[] = Object.values(commandGroups).flat();

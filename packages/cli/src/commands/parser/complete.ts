@@ -5,12 +5,11 @@ import { locateCluster } from '../../deploy/app/locate.ts';
 import type { Host } from '../../host.ts';
 import { displayName } from '../../model/container.ts';
 import { clusterNames } from '../../model/labels.ts';
+import { COMPLETION_REQUEST } from '../completion.ts';
 import { findCommand } from '../index.ts';
 import { connectToCluster } from '../open-cluster.ts';
 import { positionalNames } from './command.ts';
 
-/** The shell's completion script passes this before the words typed so far. */
-export const COMPLETION_REQUEST = '--get-yargs-completions';
 const CLUSTER_OPTIONS = ['--cluster', '-c'];
 
 /**

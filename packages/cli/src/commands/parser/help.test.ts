@@ -24,7 +24,7 @@ async function help(...words: string[]): Promise<string> {
 it('the main help lists every command, starting with the everyday ones', async () => {
   const text = await help('--help');
   const names = [...text.matchAll(/^ {2}([a-z]+) {2,}[A-Z]/gm)].map(([, name]) => name);
-  expect(names).toEqual([...commands.map(commandName), 'completion']);
+  expect(names).toEqual(commands.map(commandName));
   expect(names.slice(0, 3)).toEqual(['deploy', 'up', 'ps']);
   expect([await help('-h'), await help('help')]).toEqual([text, text]);
 });
@@ -57,7 +57,7 @@ describe.each(commands.map((command) => [commandName(command), command] as const
   });
 
   it.each(command.examples)('accepts its example: %s', async (_comment, line) => {
-    const [, ...words] = line.replace(/ [|>] .*/, '').split(' ');
+    const [, ...words] = line.replace(/ [|>]+ .*/, '').split(' ');
     expect((await parseCommandLine(words, capture().host))?.command).toBe(command);
   });
 });
@@ -132,7 +132,7 @@ it('docs/reference/cli.md matches the command definitions', async () => {
   const index = Object.entries(commandGroups).map(
     ([heading, group]) => `- ${heading}: ${group.map(commandName).map(link).join(', ')}`,
   );
-  const withoutPage = mainHelp()
+  const globalOptions = mainHelp()
     .sections.flatMap(({ entries }) => entries)
     .filter(({ term }) => !names.includes(term));
 
@@ -143,7 +143,7 @@ it('docs/reference/cli.md matches the command definitions', async () => {
     '# CLI reference',
     '<!-- Generated. To update it, run: npx vitest run --project unit packages/cli/src/commands/parser --update -->',
     index.join('\n'),
-    entryTable('Built-in', withoutPage),
+    entryTable('Global option', globalOptions),
     'Results go to stdout. Progress, warnings and errors go to stderr. See also the [exit codes](errors.md#cli-exit-codes).',
     `Every command except ${new Intl.ListFormat('en-GB').format(withoutCluster)} accepts these options, although \`-f\` means \`--follow\` in \`logs\`:`,
     entryTable('Option', clusterOptions),

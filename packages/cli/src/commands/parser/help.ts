@@ -4,8 +4,6 @@ import { commandGroups } from '../index.ts';
 import type { Option } from '../options/options.ts';
 import { type Command, commandName, positionalNames, trailingOption } from './command.ts';
 
-export const COMPLETION_SUMMARY = 'Print a completion script for bash or zsh';
-
 const GLOBAL_OPTIONS = [
   { term: '-h, --help', text: 'Show help' },
   { term: '--version', text: 'Show the version' },
@@ -21,7 +19,6 @@ export function mainHelp(): HelpPage {
     heading,
     entries: commands.map((command) => ({ term: commandName(command), text: command.summary })),
   }));
-  groups.at(-1)?.entries.push({ term: 'completion', text: COMPLETION_SUMMARY });
   return {
     usage: 'rollcall COMMAND [OPTIONS]',
     paragraphs: [
@@ -30,8 +27,9 @@ export function mainHelp(): HelpPage {
     ],
     sections: [...groups, { heading: 'Global options', entries: GLOBAL_OPTIONS }],
     examples: [
-      ['Start two nodes of your app behind a load balancer', 'rollcall up --image my-app:1'],
-      ['Deploy a new version', 'rollcall deploy my-app:2'],
+      ['Describe the app in this directory in compose.yaml', 'rollcall init'],
+      ['Build it and deploy it', 'rollcall deploy'],
+      ['Run an image behind a load balancer, without a file', 'rollcall up --image my-app:1'],
     ],
   };
 }

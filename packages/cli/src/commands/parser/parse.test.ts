@@ -1,3 +1,4 @@
+import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { Host } from '../../host.ts';
 import { commands } from '../index.ts';
@@ -38,4 +39,36 @@ it('a command in the wrong place is pointed to --', async () => {
   await expect(valuesOf('up', 'sleep')).rejects.toMatchObject({
     advice: expect.arrayContaining(['A command for the app goes after --.']),
   });
+});
+
+it.each([
+  ['help deplyo', 'unknown command "deplyo"; did you mean'],
+  ['down help', 'did you mean --help?'],
+  ['-v', 'did you mean --version?'],
+  ['completion fish', 'it must be bash or zsh'],
+])('`%s` is rejected with a correction', async (line, message) => {
+  await expect(valuesOf(...line.split(' '))).rejects.toThrow(message);
+});
+
+it('options keep their values in any order, with or without an equals sign', async () => {
+  const values = fc.record({
+    nodes: fc.integer({ min: 1, max: 50 }),
+    text: fc.string(),
+    command: fc.array(fc.string(), { minLength: 1 }),
+  });
+  const order = fc.shuffledSubarray(['nodes', 'env', 'cluster'] as const, { minLength: 3 });
+  const property = fc.asyncProperty(
+    values,
+    order,
+    fc.boolean(),
+    async ({ nodes, text, command }, names, isJoined) => {
+      const given = { nodes: `${nodes}`, env: `TEXT=${text}`, cluster: 'shop' };
+      const words = names.flatMap((name) =>
+        isJoined ? `--${name}=${given[name]}` : [`--${name}`, given[name]],
+      );
+      const expected = { nodes, env: { TEXT: text }, cluster: 'shop', command };
+      expect(await valuesOf('up', ...words, '--', ...command)).toMatchObject(expected);
+    },
+  );
+  await fc.assert(property, { seed: 31 });
 });

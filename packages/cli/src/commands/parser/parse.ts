@@ -2,11 +2,12 @@ import yargs, { type Argv } from 'yargs';
 import type { Host } from '../../host.ts';
 import { VERSION } from '../../model/version.ts';
 import { type HelpPage, helpText } from '../../output/help-text.ts';
+import { COMPLETION_REQUEST } from '../completion.ts';
 import { commands, findCommand } from '../index.ts';
 import type { Option } from '../options/options.ts';
 import { type Command, positionalNames } from './command.ts';
-import { COMPLETION_REQUEST, completeNames } from './complete.ts';
-import { COMPLETION_SUMMARY, commandHelp, mainHelp, withGlobalOptions } from './help.ts';
+import { completeNames } from './complete.ts';
+import { commandHelp, mainHelp, withGlobalOptions } from './help.ts';
 import { unexpectedTrailing, unknownCommand, unknownOption, usageError } from './usage-errors.ts';
 
 export interface ParsedCommand {
@@ -34,12 +35,10 @@ export async function parseCommandLine(
   const { words, trailing } = splitAtDashes(line);
   const [first = '', ...rest] = words;
   const named = findCommand(first);
-  if (first !== '' && !first.startsWith('-')) {
-    const unknown = named
-      ? (unknownOption(rest, named) ?? unexpectedTrailing(trailing, named))
-      : unknownCommand(first);
-    if (unknown) throw unknown;
-  }
+  const unknown = named
+    ? (unknownOption(rest, named) ?? unexpectedTrailing(trailing, named))
+    : unknownCommand(first === 'help' ? rest[0] : first);
+  if (unknown) throw unknown;
   const names = await completeNames(words, host);
   const help = requestedHelp(words);
   if (help) {
@@ -62,11 +61,9 @@ export async function parseCommandLine(
       // yargs would read the flag --no-tty as the negation of --tty.
       'boolean-negation': !Object.keys(named?.options ?? {}).some((name) => name.startsWith('no-')),
     })
-    .completion(
-      'completion',
-      COMPLETION_SUMMARY,
-      (_word: string, _raw: unknown, defaults: Defaults, done: Done) =>
-        names ? done(names) : defaults((_error, usual = []) => done(usual)),
+    // yargs' own command for the script stays hidden, because it cannot take the shell as an argument.
+    .completion('yargs-completion', false, (_word: string, _raw: unknown, defaults: Defaults, done: Done) =>
+      names ? done(names) : defaults((_error, usual = []) => done(usual)),
     )
     .showHelpOnFail(false)
     .exitProcess(false)

@@ -33,10 +33,11 @@ const SYNONYMS: ReadonlyMap<string, readonly string[]> = new Map([
   ['undrain', ['drain']],
 ]);
 
-/** @returns undefined for a command that the parser adds */
-export function unknownCommand(name: string): CliError | undefined {
-  const names = [...commands.map(commandName), 'completion', 'help'];
-  if (names.includes(name)) return undefined;
+/** @returns undefined for a command that exists, an option, or no word at all */
+export function unknownCommand(name = ''): CliError | undefined {
+  if (/^-v$/i.test(name)) return new CliError('USAGE', `unknown option ${name}; did you mean --version?`);
+  const names = [...commands.map(commandName), 'help'];
+  if (name === '' || name.startsWith('-') || names.includes(name)) return undefined;
   const problem = `unknown command "${name}"`;
   const meant = SYNONYMS.get(name.toLowerCase());
   if (!meant) return new CliError('USAGE', `${problem}${didYouMean(name, [...names, '--version'])}`);
@@ -93,6 +94,7 @@ export function usageError(
   const first = words.find((word) => unknown?.split(', ').includes(word.replace(/^-/, '')));
   if (!command || first === undefined) return new CliError('USAGE', message);
   if (first.startsWith('-')) return noSuchOption(first, '', command);
+  if (first === 'help') return new CliError('USAGE', 'unexpected "help"; did you mean --help?');
   // An extra argument usually means that its option name was left out.
   const option = /^\d+$/.test(first) ? 'nodes' : 'service';
   const hint = optionNames(command).includes(option) ? `; did you mean --${option} ${first}?` : '';
