@@ -183,7 +183,8 @@ export function differences(
   const [before, after] = [spec.routes, routes].map((each) => each?.join(', ') ?? '(image default)');
   if (before !== after) changes.push(`routes ${before} -> ${after}`);
   if (spec.service !== service) changes.push(`service ${spec.service} -> ${service}`);
-  if (!isDeepStrictEqual(spec.serviceNames, desired.spec.serviceNames)) changes.push('names of services');
+  if (!isDeepStrictEqual(spec.serviceNames, desired.spec.serviceNames))
+    changes.push('the services that it can call by name');
   // A balancer of an earlier version shares no ports, and need not be replaced for that alone.
   const sharesOthers = spec.sharedPorts && !samePublished(spec.sharedPorts, desired.spec.sharedPorts);
   if (!samePublished(spec.published, published) || sharesOthers) changes.push('ports');

@@ -1,7 +1,5 @@
 import { expect, it } from 'vitest';
 import type { HostLine } from '../cluster/overview/hosts.ts';
-import { buildOverview } from '../cluster/overview/overview.ts';
-import { foundBalancer } from '../model/test-containers.ts';
 import { certificatesTable, trustNote } from './certificates.ts';
 
 const now = new Date('2026-03-01T12:00:00Z');
@@ -40,12 +38,10 @@ localhost  Rollcall local CA, 365 days left
 });
 
 it('says how to trust certificates of the balancer itself', () => {
-  const nothing = { exitCodes: new Map(), statuses: new Map(), problems: new Map() };
-  const { nodes } = buildOverview('rollcall', { containers: [foundBalancer('ha')], ...nothing });
-  expect(trustNote({ hosts, nodes }, (_, text) => text)).toContain(
-    'localhost: `docker exec rollcall-ha cat /run/rollcall/local-ca.pem > local-ca.pem`',
+  expect(trustNote({ hosts, cluster: 'shop' }, (_, text) => text)).toContain(
+    'rollcall exec --cluster shop ha -- cat /run/rollcall/local-ca.pem > local-ca.pem`',
   );
-  expect(trustNote({ hosts: hosts.slice(0, 3), nodes }, (_, text) => text)).toBe('');
+  expect(trustNote({ hosts: hosts.slice(0, 3), cluster: 'shop' }, (_, text) => text)).toBe('');
 });
 
 it('shows the certificate for the other key type', () => {

@@ -4,6 +4,7 @@ import type { HostStatus } from '@rollcall/haproxy-handler';
 import type { HostLine } from '../cluster/overview/hosts.ts';
 import type { Overview } from '../cluster/overview/overview.ts';
 import { counted } from '../model/counted.ts';
+import { clusterFlag } from '../model/flags.ts';
 import { asTyped, COMMAND, list, type Paint, table } from './text.ts';
 
 const DAY_MS = 86_400_000;
@@ -24,14 +25,11 @@ export function certificatesTable(hosts: readonly HostLine[], now: Date): string
 }
 
 /** Explains how to trust the certificates of the local CA. */
-export function trustNote({ hosts, nodes }: Pick<Overview, 'hosts' | 'nodes'>, paint: Paint): string {
+export function trustNote({ cluster, hosts }: Pick<Overview, 'cluster' | 'hosts'>, paint: Paint): string {
   const lines = hosts.flatMap(({ host, seenBy }) => {
     const [balancer] = Object.entries(seenBy).find(([, status]) => status?.certificate?.isLocal) ?? [];
-    const container = nodes.find(({ node }) => node === balancer)?.container;
-    if (!container) return [];
-    const exec =
-      container.host === undefined ? `docker exec ${container.name}` : `${COMMAND} exec ${balancer} --`;
-    const save = `${exec} cat ${LOCAL_ROOT_FILE} > local-ca.pem`;
+    if (balancer === undefined) return [];
+    const save = `${COMMAND} exec${clusterFlag(cluster)} ${balancer} -- cat ${LOCAL_ROOT_FILE} > local-ca.pem`;
     return [`${host}: \`${save}\`, then import that file as a trusted CA in your browser or system`];
   });
   return list('Issued by the local CA, which browsers do not trust yet', lines, paint);

@@ -50,11 +50,11 @@ it('fails where the connection is closed without an answer', async () => {
   await expect(askMaster(path, 'enable health', 60_000)).rejects.toThrow('without a response');
 });
 
-it('names the socket when nothing listens there', async () => {
+it('reports a missing socket as an HAProxy that has not started', async () => {
   const path = join(folder, 'missing');
   const asking = askMaster(path, 'show proc', 60_000);
   await expect(asking).rejects.toMatchObject({ code: 'HAPROXY_UNREACHABLE' });
-  await expect(asking).rejects.toThrow(path);
+  await expect(asking).rejects.toThrow('HAProxy has not started yet');
 });
 
 it('fails after its time limit', async () => {

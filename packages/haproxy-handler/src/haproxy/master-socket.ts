@@ -10,12 +10,9 @@ import { BalancerError } from '../errors.ts';
 export function askMaster(path: string, command: string, limitMs: number): Promise<string> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
-    const fail = (cause: unknown) => {
+    const fail = (cause: Error | string) => {
       socket.destroy();
-      const why = cause instanceof Error ? cause.message : String(cause);
-      reject(
-        new BalancerError('HAPROXY_UNREACHABLE', `HAProxy is not responding at ${path}: ${why}`, { cause }),
-      );
+      reject(new BalancerError('HAPROXY_UNREACHABLE', describeFailure(path, cause), { cause }));
     };
     const socket = connect(path);
     // For the whole answer, as a socket's own timeout starts again with each chunk.
@@ -32,4 +29,10 @@ export function askMaster(path: string, command: string, limitMs: number): Promi
       )
       .on('close', () => clearTimeout(timer));
   });
+}
+
+function describeFailure(path: string, cause: NodeJS.ErrnoException | string): string {
+  if (typeof cause === 'string') return `HAProxy is not responding at ${path}: ${cause}`;
+  // HAProxy creates the socket at its first start.
+  return cause.code === 'ENOENT' ? 'HAProxy has not started yet' : describeFailure(path, cause.message);
 }

@@ -24,6 +24,6 @@ it('replaces only nodes when a service is added', () => {
     before[kind].flatMap((spec, index) =>
       differences({ spec, imageId: '' }, { spec: after[kind][index] ?? spec, imageId: '' }),
     );
-  expect(changes('services')).toEqual(['names of services']);
+  expect(changes('services')).toEqual(['the services that it can call by name']);
   expect([...changes('plain'), ...changes('balancers')]).toEqual([]);
 });

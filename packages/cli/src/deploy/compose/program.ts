@@ -50,7 +50,7 @@ export class Compose {
       tried.push(version === undefined ? `\`${command}\` was not found` : `\`${command}\` is ${version}`);
     }
     throw new CliError('COMPOSE_ABSENT', `Docker Compose 2 or newer is required: ${tried.join(', ')}`, {
-      advice: 'Install it (https://docs.docker.com/compose/install), then try again.',
+      advice: 'Install 2.24 or newer (https://docs.docker.com/compose/install), then try again.',
     });
   }
 
