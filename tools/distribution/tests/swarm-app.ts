@@ -104,6 +104,11 @@ export class SwarmApp {
     await this.#write('compose.override.yaml', JSON.stringify({ 'x-rollcall': extension, services }));
   }
 
+  /** Makes a machine's engine the terminal's local one. */
+  async logInTo({ localHost }: Machine): Promise<void> {
+    await this.#terminal.run(`eval export DOCKER_HOST=${localHost}`);
+  }
+
   /** @returns stdout and stderr of a `rollcall` command, followed by the exit code */
   async run(line: string): Promise<string> {
     const patience = /^(deploy|rollback|scale|drain|restart|upgrade)(?!.*--ready-limit)/.test(line)

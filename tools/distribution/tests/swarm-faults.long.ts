@@ -7,7 +7,7 @@ import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { randomLetters, removeNamed } from './named.ts';
 import { hostImage } from './nested-engine.ts';
 import { certificateAt, FAILING_COMMAND, requestsDuring, respondingAt, SwarmApp } from './swarm-app.ts';
-import { joinSwarm, type Machine, SwarmMachines, untilHostIs } from './swarm-machines.ts';
+import { joinSwarm, type Machine, SwarmMachines, untilHostIs, untilManagers } from './swarm-machines.ts';
 
 const ALL = ['one', 'three', 'two'];
 
@@ -101,6 +101,33 @@ async function withThreeCutOff(action: () => Promise<void>): Promise<void> {
   const peers = await Promise.all([one.address(), two.address()]);
   await three.dropping(['--source', peers.join()], action);
   await untilHostIs('ready', one, three);
+}
+
+/** Cuts off the first host while the others are under load, and expects its database to keep running only there. */
+async function cutOffDatabaseHost(untilSwarmReacts: () => Promise<void>) {
+  const filter = `volume=${app.name}_data`;
+  const databases = () =>
+    Promise.all(machines.all.map((each) => each.docker('ps', '--quiet', '--filter', filter)));
+  const before = await databases();
+  expect(before).toEqual([expect.stringMatching(/^\w+$/), '', '']);
+  const peers = await Promise.all([two.address(), three.address()]);
+  await untilCalm();
+  const times = { cutAt: 0, restoredAt: 0 };
+  const cut = async () => {
+    await one.dropping(['--source', peers.join()], async () => {
+      times.cutAt = Date.now();
+      await untilSwarmReacts();
+      expect(await databases()).toEqual(before);
+      times.restoredAt = Date.now();
+    });
+    for (const machine of machines.all) await untilHostIs('ready', one, machine);
+    await untilAllServe();
+  };
+  const harmed = await harmedBy(cut, [two, three]);
+  await app.succeed('deploy');
+  expect(await databases()).toEqual(before);
+  expect(await app.succeed('exec db -- cat /data/starts')).toBe('start\nstart\nexit 0\n');
+  return { harmed, ...times };
 }
 
 async function untilNothingRuns(machine: Machine): Promise<void> {
@@ -276,6 +303,28 @@ test('a host that is killed costs only its requests in flight, misses a deploy, 
   expect((await app.ps()).hostsOf('web')).toEqual(ALL);
 });
 
+test('the other hosts serve while the only manager is cut off, and its database never runs twice', async () => {
+  const { harmed, cutAt, restoredAt } = await cutOffDatabaseHost(async () => {
+    for (const machine of [two, three]) await untilHostIs('down', one, machine);
+    await until('replacements', async () => (await respondingAt(one)).length === 3);
+  });
+  // The manager took the other hosts for dead, so Swarm restarts their balancers and port holders when it returns.
+  const isDuringCut = ({ sentAt, endedAt }: RequestRecord) => sentAt < cutAt + 2_000 || endedAt < restoredAt;
+  expectOnlyInFlight(harmed.filter(isDuringCut), cutAt);
+});
+
+test('with three managers, the first is cut off and returns at the cost of its requests in flight', async () => {
+  await one.docker('node', 'promote', 'two', 'three');
+  await untilManagers(3, one);
+  const { harmed, cutAt } = await cutOffDatabaseHost(async () => {
+    await untilHostIs('down', two, one);
+    await until('a replacement', async () => (await respondingAt(two)).length === 3);
+  });
+  await one.docker('node', 'demote', 'two', 'three');
+  await untilManagers(1, one);
+  expectOnlyInFlight(harmed, cutAt);
+});
+
 test('the other hosts serve while the manager is down, and its database starts once when it returns', async () => {
   let killedAt = 0;
   const reboot = async () => {
@@ -375,4 +424,18 @@ test('the cluster moves back to one host with its data and certificate, even if 
   });
   expect(await app.succeed('exec db -- cat /data/starts')).toBe(`start\n${starts}`);
   for (const machine of [two, three]) await untilNothingRuns(machine);
+});
+
+test('a local manager gets a new cluster, and deploys to it without a lost request', async () => {
+  await app.succeed('down');
+  await one.engine.load(await stage.docker.getImage('rollcall/webapp').get());
+  await app.logInTo(one);
+  await app.configure({}, { cluster: { host: undefined } });
+  expect(await app.succeed('deploy')).toMatch(/add the host two.*first-token.*runs release 1/s);
+  await untilAllServe();
+  await app.set({ VERSION: '5' });
+  expect(await harmedBy(() => app.succeed('deploy'))).toEqual([]);
+  const overview = await app.ps();
+  expect(overview.hostsOf('web')).toEqual(ALL);
+  expect(await app.succeed(`exec ${overview.nodeOn(two, 'web')} -- printenv VERSION`)).toBe('5\nexit 0\n');
 });

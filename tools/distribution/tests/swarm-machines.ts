@@ -10,10 +10,13 @@ const SOCKETS = '/engines';
 export class Machine {
   readonly name: string;
   readonly engine: NestedEngine;
+  /** The engine's address for a user who is logged in to the server. */
+  readonly localHost: string;
 
-  constructor(name: string, engine: NestedEngine) {
+  constructor(name: string, engine: NestedEngine, sockets: string) {
     this.name = name;
     this.engine = engine;
+    this.localHost = `unix://${sockets}/${name}.sock`;
   }
 
   /** The engine's address, for the `ssh` of its `SwarmMachines`. */
@@ -74,7 +77,7 @@ export class SwarmMachines {
         binds: [...options.binds, shared],
         flags: `${options.flags} --host unix://${SOCKETS}/${name}.sock`,
       });
-      return new Machine(name, engine);
+      return new Machine(name, engine, sockets);
     };
     const [sshd, ...machines] = await Promise.all([
       stage.run({ image, cmd: SSHD, ports: [22], binds: [shared] }),
@@ -112,4 +115,10 @@ export async function untilHostIs(
       accept: (seen) => seen === state,
     },
   );
+}
+
+export async function untilManagers(count: number, manager: Machine): Promise<void> {
+  await until(`${count} managers`, () => manager.docker('node', 'ls', '--format', '{{.ManagerStatus}}'), {
+    accept: (states) => states.match(/\w+/g)?.length === count && !states.includes('Unreachable'),
+  });
 }
