@@ -1,8 +1,10 @@
 export { type Harmed, judge } from './account/judge.ts';
+export { type JoinLogs, type Stage, stagesOf } from './account/stages.ts';
 export { type DisturbanceRow, disturbanceRows } from './account/summary.ts';
-export { type Timings, timingsOf } from './account/timings.ts';
+export { nodesSeen, type Timings, timingsOf } from './account/timings.ts';
 export type { Window } from './account/window.ts';
 export { AppProbe, runPlainApp } from './app-probe.ts';
+export { joinLogsOf } from './join-logs.ts';
 export { Load } from './load/load.ts';
 export { isHarmed, KINDS, type Kind, type LoadOptions, type RequestRecord } from './load/record.ts';
 export { programCode } from './program.ts';

@@ -1,10 +1,10 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Balancer, Cluster, type ClusterNode } from '@rollcall/testkit';
-import type { JoinLogs } from './account/stages.ts';
 import { type Summary, summarise } from './account/summary.ts';
 import type { Window } from './account/window.ts';
 import { AppProbe } from './app-probe.ts';
 import { Disturber } from './disturber.ts';
+import { joinLogsOf } from './join-logs.ts';
 import type { Ledger } from './load/ledger.ts';
 import { Load } from './load/load.ts';
 import { type Due, type NodeLimits, schedule, type Totals } from './schedule.ts';
@@ -80,23 +80,6 @@ async function balancersOf(cluster: Cluster, count: number): Promise<[Balancer, 
 async function reloadsOf(balancers: readonly Balancer[]): Promise<number> {
   const counts = await Promise.all(balancers.map((balancer) => balancer.reloads()));
   return counts.reduce((sum, count) => sum + count, 0);
-}
-
-/** How each of the nodes came into rotation; read after the load, as it takes time. */
-async function joinLogsOf(
-  windows: readonly Window[],
-  nodes: readonly ClusterNode[],
-  balancers: readonly Balancer[],
-): Promise<JoinLogs[]> {
-  const balancerLogs = await Promise.all(balancers.map(({ container }) => container.logsJson('handler')));
-  const joins: JoinLogs[] = [];
-  for (const join of windows.filter(({ what }) => what === 'join')) {
-    const container = nodes.find(({ name }) => name === join.node)?.container;
-    if (!container) continue;
-    const startedAt = Date.parse((await container.inspect()).State.StartedAt);
-    joins.push({ join, startedAt, log: await container.logsJson('handler'), balancerLogs });
-  }
-  return joins;
 }
 
 async function logsOf(nodes: readonly ClusterNode[]): Promise<Map<string, string>> {

@@ -6,11 +6,7 @@ import { type Findings, type Goal, goalWithReason, type Part } from '../result.t
 
 const WAYS = [rollcall, naive];
 const LOAD = { rate: 200, mix: { get: 2, 'get-fresh': 1 }, settleMs: 2_500 };
-const FULL = [
-  { ...LOAD, nodes: 2, rounds: 3 },
-  { ...LOAD, nodes: 20, rounds: 2 },
-  { ...LOAD, nodes: 60, rounds: 2 },
-];
+const FULL = [2, 20, 60].map((nodes) => ({ ...LOAD, nodes, rounds: 3 }));
 const QUICK = [{ ...LOAD, nodes: 1, rounds: 1, rate: 30, settleMs: 1_000 }];
 
 interface Found {
@@ -25,7 +21,6 @@ export const convergence: Part = {
   about:
     'Nodes join, stop and are killed one at a time under load, over both keep-alive and new connections. ' +
     "Both setups use the same app, load and machine, and are measured from the client's side.",
-  summarize: combine,
   run: async ({ quick, log }) => {
     const courses = quick ? QUICK : FULL;
     const attempts = new Attempts(log);
@@ -55,21 +50,9 @@ const TIMES = [
 ] as const;
 
 function findings(found: readonly Found[]): Findings {
-  const courses = [...new Set(found.map(({ options }) => options))];
+  const own = found.filter(({ way }) => way === rollcall.name);
   return {
-    tables: courses.map(({ nodes, rounds, rate }) => ({
-      title: `${nodes} nodes`,
-      columns: ['', ...TIMES.flatMap(([label]) => [`${label}, ms`, 'p99']), 'lost or repeated', 'of'],
-      rows: found
-        .filter(({ options }) => options.nodes === nodes)
-        .map(({ way, followed }) => [
-          way,
-          ...TIMES.flatMap(([, key]) => middleAndTail(followed[key])),
-          followed.changes.map((row) => `${harmedIn(row)} in ${row.what}s`).join(', '),
-          followed.sent,
-        ]),
-      note: `${2 * rounds} joins, ${rounds} stops and as many kills per setup, ${rate} requests/s. The time to a node's first response includes the wait for its turn.`,
-    })),
+    tables: [timesTable(found), stagesTable(own)],
     plots: [
       {
         name: 'convergence',
@@ -84,22 +67,36 @@ function findings(found: readonly Found[]): Findings {
         })),
       },
     ],
-    goals: found.filter(({ way }) => way === rollcall.name).map(goalOf),
+    goals: own.map(goalOf),
   };
 }
 
-/** Puts all cluster sizes in one table, so that they can be compared. */
-function combine(tables: Findings['tables']): Findings['tables'] {
-  const notes = [...new Set(tables.map(({ note }) => note))].map((note) => {
-    const sizes = tables.filter((table) => table.note === note).map(({ title }) => title);
-    return `With ${sizes.join(' and ')}: ${note}`;
-  });
-  return tables.slice(0, 1).map(({ columns }) => ({
+function timesTable(found: readonly Found[]): Findings['tables'][number] {
+  const { rounds = 0, rate } = found[0]?.options ?? {};
+  return {
     title: 'By cluster size',
-    columns,
-    rows: tables.flatMap(({ title, rows }) => rows.map(([way, ...cells]) => [`${way}, ${title}`, ...cells])),
-    note: notes.join('\n\n'),
-  }));
+    columns: ['', ...TIMES.flatMap(([label]) => [`${label}, ms`, 'p99']), 'lost or repeated', 'of'],
+    rows: found.map(({ way, options, followed }) => [
+      `${way}, ${options.nodes} nodes`,
+      ...TIMES.flatMap(([, key]) => middleAndTail(followed[key])),
+      followed.changes.map((row) => `${harmedIn(row)} in ${row.what}s`).join(', '),
+      followed.sent,
+    ]),
+    note: `${2 * rounds} joins, ${rounds} stops and as many kills per row, at ${rate} requests/s.`,
+  };
+}
+
+function stagesTable(found: readonly Found[]): Findings['tables'][number] {
+  const names = found[0]?.followed.sinceReady.map(({ what }) => what) ?? [];
+  return {
+    title: 'From a ready app to its first response',
+    columns: ['ms', ...found.map(({ options }) => `${options.nodes} nodes`)],
+    rows: names.map((name, index) => [
+      name,
+      ...found.map(({ followed }) => followed.sinceReady[index]?.took.median ?? Number.NaN),
+    ]),
+    note: 'The demo app starts faster than its node. A slower app skips the first two steps.',
+  };
 }
 
 function goalOf({ options, followed }: Found): Goal {

@@ -5,10 +5,15 @@ import {
   disturbanceRows,
   type Harmed,
   isHarmed,
+  type JoinLogs,
+  joinLogsOf,
   judge,
   Load,
   type LoadOptions,
+  nodesSeen,
   type RequestRecord,
+  type Stage,
+  stagesOf,
   type Timings,
   timingsOf,
   type Window,
@@ -29,6 +34,8 @@ export interface FollowOptions extends Required<Pick<LoadOptions, 'rate' | 'mix'
 export interface Followed extends Timings {
   /** From `docker kill` to the end of the last request that it harmed or delayed, in ms; 0 where none was. */
   readonly killToLastHarm: readonly number[];
+  /** The steps from a ready app to its first response, for nodes that log them. */
+  readonly sinceReady: readonly Stage[];
   readonly changes: readonly DisturbanceRow[];
   /** What was lost or sent twice without an excuse. */
   readonly broken: readonly Harmed[];
@@ -91,13 +98,17 @@ export async function follow(way: Way, options: FollowOptions): Promise<Followed
     } finally {
       await load.stop();
     }
-    return account([...load.ledger], windows);
+    return account([...load.ledger], windows, await joinLogsOf(windows, cluster.nodes, [balancer]));
   } finally {
     await cluster.close();
   }
 }
 
-export function account(records: readonly RequestRecord[], windows: readonly Window[]): Followed {
+export function account(
+  records: readonly RequestRecord[],
+  windows: readonly Window[],
+  joins: readonly JoinLogs[] = [],
+): Followed {
   const harmed = judge(records.filter(isHarmed), windows, 1);
   return {
     ...timingsOf(records, windows),
@@ -109,6 +120,7 @@ export function account(records: readonly RequestRecord[], windows: readonly Win
           .flatMap(({ endedAt }) => (endedAt >= from && endedAt <= until ? endedAt - from : []));
         return Math.max(0, ...ends);
       }),
+    sinceReady: stagesOf(joins, nodesSeen(records)).sinceReady,
     changes: disturbanceRows(records, windows, harmed),
     broken: harmed.filter(({ excuse }) => excuse === undefined),
     sent: records.length,
