@@ -180,6 +180,8 @@ async function check(
   return { missing: notReady(awaited, balancers, own, awaitingRoutes), own };
 }
 
+/** Leaves out the advice that follows a reason's first sentence. */
 function shortened(why: string): string {
-  return why.length > MAX_REASON ? `${why.slice(0, MAX_REASON - 1)}…` : why;
+  const [reason = ''] = why.split('. ');
+  return reason.length > MAX_REASON ? `${reason.slice(0, MAX_REASON - 1)}…` : reason;
 }

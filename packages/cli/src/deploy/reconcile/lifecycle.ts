@@ -15,7 +15,7 @@ import { openPorts } from '../ports/holders.ts';
 import { inheritedVolumes } from '../volumes/inherited.ts';
 import { inheritState } from './balancer-state.ts';
 
-const POLL_MS = 100;
+const POLL_MS = 50;
 
 /** Creates a container, and does not start it. @returns its ID */
 export async function create(container: DesiredContainer, context: DeployContext): Promise<string> {
