@@ -43,7 +43,7 @@ export interface DrainStatus {
 }
 
 /**
- * After this time a question is asked again. `drain` is answered at once, within 80-200 ms; `idle` when nothing is in
+ * After this time a question is asked again. `drain` is answered at once, and `idle` when nothing is in
  * flight.
  */
 const ANSWER_LIMIT_MS: Record<Question, number> = { drain: 1_000, idle: 2_000 };

@@ -50,6 +50,7 @@ export async function hostRole(
   const identityServer = await IdentityServer.listen({ name, boot }, identityPortFor(config.gossipPort));
   identityServer.disclose = (details, address) => cluster.disclose(details, address);
   identityServer.onFarewell = (farewell, from) => cluster.takeFarewell(farewell, from);
+  identityServer.onQuery = (query, from) => cluster.takeQuery(query, from);
   const host = new Host(role, {
     identity: { name, boot, ...(address !== undefined && { address }) },
     identityServer,

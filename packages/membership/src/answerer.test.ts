@@ -3,7 +3,6 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { Answerer } from './answerer.ts';
 import { sealAsk } from './envelope.ts';
 import { idleQuery } from './query.ts';
-import type { QueryEventRecord } from './wire.ts';
 
 it.each([
   { limitMs: 200, reserveMs: 100 },
@@ -23,10 +22,7 @@ it.each([
     const Payload = sealAsk({ from: 's1', nonce: '1', limitMs, ask: { node: 's1', boot: '0123456789ab' } });
     const times: number[] = [];
 
-    void answerer.deliver(
-      { Name: idleQuery.name, Payload } as QueryEventRecord,
-      async () => void times.push(Date.now()),
-    );
+    void answerer.deliver({ Name: idleQuery.name, Payload }, async () => void times.push(Date.now()));
     await vi.advanceTimersByTimeAsync(limitMs);
 
     expect(times).toEqual([limitMs - reserveMs]);

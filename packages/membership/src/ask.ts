@@ -2,6 +2,7 @@ import * as v from 'valibot';
 import { currentRecords, nodeNameOf } from './agent-name.ts';
 import { complaint } from './complaint.ts';
 import { crypto } from './crypto.ts';
+import { askDirectly } from './direct-query.ts';
 import { openAnswer, sealAsk } from './envelope.ts';
 import { isMembershipError, MembershipError } from './errors.ts';
 import type { Log } from './log.ts';
@@ -58,7 +59,7 @@ export async function ask<Ask, Answer>(
       clearTimeout(limit);
       options.signal?.removeEventListener('abort', onAbort);
     });
-    send(body, over.signal, (record) => {
+    const onRecord = (record: QueryRecord) => {
       if (over.signal.aborted) return;
       try {
         if (record.Type === 'response') tally.add(nodeOf(record.From), record.Payload);
@@ -67,7 +68,13 @@ export async function ask<Ask, Answer>(
         // From the caller's `until`.
         fail(error);
       }
-    }).catch((error) => fail(asTooLong(query.name, error) ?? error));
+    };
+    send(body, over.signal, onRecord).catch((error) => fail(asTooLong(query.name, error) ?? error));
+    for (const member of query.isDirect ? records.filter(({ Name }) => agents.has(Name)) : []) {
+      void askDirectly(member, body, over.signal).then(
+        (Payload) => Payload && onRecord({ Type: 'response', From: member.Name, Payload }),
+      );
+    }
   });
 }
 

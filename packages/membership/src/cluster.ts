@@ -5,6 +5,7 @@ import { DEFAULT_GOSSIP_PORT } from './agent-config.ts';
 import { agentName, nodeNameOf } from './agent-name.ts';
 import { Answerer } from './answerer.ts';
 import { ask, type SendQuery } from './ask.ts';
+import type { DirectQuery } from './direct-query.ts';
 import { discloseDetails } from './disclosure.ts';
 import { endpointOf, ipLiteral } from './endpoint.ts';
 import { closedError, messageOf } from './errors.ts';
@@ -251,12 +252,21 @@ export class Cluster extends EventEmitter<{ view: [View, readonly Change[]]; pro
    */
   async takeFarewell({ name, boot }: Farewell, address: string): Promise<boolean> {
     const agent = agentName(name, boot);
-    const record = this.#records.find(({ Name }) => Name === agent);
-    if (this.#closed || !record || ipLiteral(record.Addr) !== address) return false;
+    if (this.#closed || !this.#isAt(agent, address)) return false;
     this.#departed.set(agent, boot);
     await Promise.race([this.#agent.forceLeave(agent), this.#untilNotAlive(agent)]);
     this.#schedule.refreshSoon();
     return true;
+  }
+
+  /** Answers a query that has reached the identity server from this address: see `IdentityServer.onQuery`. */
+  async takeQuery(query: DirectQuery, address: string): Promise<Uint8Array | undefined> {
+    if (this.#closed || query.to !== this.#self) return undefined;
+    return await this.#answerer.answerDirect(query, (agent) => this.#isAt(agent, address));
+  }
+
+  #isAt(agent: string, address: string): boolean {
+    return this.#records.some(({ Name, Addr }) => Name === agent && ipLiteral(Addr) === address);
   }
 
   async #untilNotAlive(agent: string): Promise<void> {

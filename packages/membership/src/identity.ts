@@ -1,9 +1,10 @@
-import { on, once } from 'node:events';
+import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
-import { StringDecoder } from 'node:string_decoder';
 import { DETAILS_BYTES_MAX } from './details.ts';
+import { type DirectQuery, parseDirectQuery } from './direct-query.ts';
 import { type Farewell, farewellAnswer, parseFarewell } from './farewell.ts';
 import { HEARTBEAT_SUBSCRIPTION, HeartbeatSender } from './heartbeat.ts';
+import { readLines } from './read-lines.ts';
 import { endAfter } from './time-limit.ts';
 
 /** One start of a node's container. */
@@ -21,7 +22,7 @@ const DETAILS = 'details\n';
 
 /**
  * Sends a node's identity to each client, and keeps the connection: it closes with the node. A client can request the
- * node's details, or subscribe to heartbeats.
+ * node's details, subscribe to heartbeats, or send a query.
  */
 export class IdentityServer {
   /** See `detailsOf`; empty where there are none. */
@@ -30,6 +31,8 @@ export class IdentityServer {
   disclose: (details: string, address: string) => Promise<string> = async (details) => details;
   /** Another node ends. Resolves when this one has told all others, or with false where it does not believe it. */
   onFarewell: ((farewell: Farewell, address: string) => Promise<boolean>) | undefined;
+  /** Returns the sealed answer to a query from this address; undefined if it gets none. */
+  onQuery: ((query: DirectQuery, address: string) => Promise<Uint8Array | undefined>) | undefined;
   readonly #server: Server;
   readonly #heartbeats = new HeartbeatSender();
 
@@ -54,6 +57,8 @@ export class IdentityServer {
     const address = (socket.remoteAddress ?? '').replace(/^::ffff:/, '');
     if (line === HEARTBEAT_SUBSCRIPTION) this.#heartbeats.add(socket);
     if (line === DETAILS) socket.write(`${await this.disclose(this.details, address)}\n`);
+    const query = parseDirectQuery(line);
+    if (query) socket.end(`${Buffer.from((await this.onQuery?.(query, address)) ?? [])}\n`);
     const farewell = parseFarewell(line);
     if (!farewell) return;
     // This node's own agent may be away, or it ends itself.
@@ -99,7 +104,7 @@ export async function checkIdentity(
   const socket = connectTo(at);
   const limit = endAfter(limitMs, socket);
   try {
-    const greeting = await readLine(socket, GREETING_BYTES_MAX);
+    const greeting = await readLines(socket, GREETING_BYTES_MAX);
     if (greeting === greetingOf(identity)) return { connection: socket.resume() };
     socket.destroy();
     return { problem: 'another node responds there', isAnotherNode: true };
@@ -118,7 +123,7 @@ export async function askForDetails(at: NodeEndpoint, limitMs: number): Promise<
   try {
     socket.write(DETAILS);
     // Sealed details are up to a third longer.
-    const lines = await readLine(socket, GREETING_BYTES_MAX + 2 * DETAILS_BYTES_MAX, 2);
+    const lines = await readLines(socket, GREETING_BYTES_MAX + 2 * DETAILS_BYTES_MAX, 2);
     return lines.split('\n', 2)[1] ?? '';
   } finally {
     clearTimeout(limit);
@@ -130,16 +135,4 @@ function connectTo({ address, port }: NodeEndpoint): Socket {
   const socket = connect({ host: address, port });
   // Its user gets `close`, too.
   return socket.on('error', () => undefined).setKeepAlive(true, KEEP_ALIVE_MS);
-}
-
-async function readLine(socket: Socket, bytesMax: number, lines = 1): Promise<string> {
-  const decoder = new StringDecoder();
-  let text = '';
-  let found = 0;
-  for await (const [chunk] of on(socket, 'data', { close: ['end'] })) {
-    text += decoder.write(chunk);
-    found += String(chunk).split('\n').length - 1;
-    if (found >= lines || text.length > bytesMax) break;
-  }
-  return text;
 }

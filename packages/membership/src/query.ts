@@ -5,6 +5,11 @@ export interface Query<Ask, Answer> {
   readonly name: string;
   readonly ask: v.GenericSchema<Ask>;
   readonly answer: v.GenericSchema<Answer>;
+  /**
+   * Named nodes also get it over a direct connection, which is faster than gossip. That connection is not encrypted,
+   * and the sender is identified only by its address.
+   */
+  readonly isDirect?: boolean;
 }
 
 /** Payloads travel as JSON, of which about 850 bytes fit. */
@@ -25,6 +30,7 @@ const InFlight = v.pipe(v.number(), v.integer(), v.minValue(0));
  */
 export const drainQuery = defineQuery({
   name: 'drain',
+  isDirect: true,
   ask: DrainedNode,
   answer: v.object({ applied: v.boolean(), inFlight: InFlight, idle: v.exactOptional(v.literal(true)) }),
 });
@@ -35,6 +41,7 @@ export const drainQuery = defineQuery({
  */
 export const idleQuery = defineQuery({
   name: 'idle',
+  isDirect: true,
   ask: DrainedNode,
   answer: v.object({ idle: v.boolean(), inFlight: InFlight }),
 });

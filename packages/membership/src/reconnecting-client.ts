@@ -4,7 +4,8 @@ import { type Deferred, defer } from './deferred.ts';
 import { closedError, messageOf } from './errors.ts';
 import { type RpcOptions, SerfClient } from './serf-client.ts';
 
-const MIN_RETRY_MS = 50;
+/** A new agent starts listening at about the time of the first attempt, and the node's first request waits for it. */
+const MIN_RETRY_MS = 10;
 const MAX_RETRY_MS = 1_000;
 
 export interface ReconnectingOptions {
@@ -12,7 +13,7 @@ export interface ReconnectingOptions {
   /** Called with each new connection before it is used: for its subscriptions. */
   prepare?(client: SerfClient): Promise<void>;
   onReady?(): void;
-  /** Called once for each outage. Attempts follow, after 50 ms at first, each second in the end. */
+  /** Called once for each outage. Attempts follow, after 10 ms at first, each second in the end. */
   onOutage(reason: string): void;
 }
 
