@@ -8,15 +8,15 @@ export const COMPLETION_REQUEST = '--get-yargs-completions';
 const SCRIPTS = {
   bash: `_rollcall() {
   local candidates
-  candidates=$(SHELL=bash rollcall ${COMPLETION_REQUEST} "\${COMP_WORDS[@]:0:COMP_CWORD+1}")
+  candidates=$(SHELL=bash rollcall ${COMPLETION_REQUEST} "\${COMP_WORDS[@]}")
   COMPREPLY=($(compgen -W "$candidates" -- "\${COMP_WORDS[COMP_CWORD]}"))
 }
-complete -o default -F _rollcall rollcall
+complete -o bashdefault -o default -F _rollcall rollcall
 `,
   zsh: `#compdef rollcall
 _rollcall() {
   local -a candidates
-  candidates=(\${(f)"$(SHELL=zsh rollcall ${COMPLETION_REQUEST} "\${(@)words[1,CURRENT]}")"})
+  candidates=(\${(f)"$(SHELL=zsh rollcall ${COMPLETION_REQUEST} "\${words[@]}")"})
   _describe rollcall candidates || _files
 }
 compdef _rollcall rollcall

@@ -11,7 +11,7 @@ export async function withUnstartedContainer<T>(
   options: Dockerode.ContainerCreateOptions,
   use: (container: Container) => Promise<T>,
 ): Promise<T> {
-  // Like a lock, it does not count as a user of its image, even if a killed command leaves it behind.
+  // Like a lock, it does not hold back an update of its image, even if a killed command leaves it behind.
   const Labels = { ...options.Labels, [LOCK_LABEL]: '' };
   const container = await docker.createContainer({ ...options, Cmd: ['/absent'], Labels });
   try {

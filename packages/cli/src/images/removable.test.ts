@@ -33,9 +33,10 @@ it('finds the containers that keep an image, without the lock of this command', 
   const containers = [
     { name: 'rollcall-ha', imageId: 'haproxy', labels: {} },
     { name: 'rollcall.lock.rollcall', imageId: 'haproxy', labels: { 'rollcall.lock': '{}' } },
+    { name: 'leftover', imageId: 'haproxy', labels: { 'rollcall.lock': '' } },
     { name: 'other', imageId: 'shop', labels: {} },
   ] as unknown as EngineContainer[];
-  expect(dependentContainers(ownNames(images), images, containers)).toEqual(['rollcall-ha']);
+  expect(dependentContainers(ownNames(images), images, containers)).toEqual(['rollcall-ha', 'leftover']);
 });
 
 it("recognizes Podman's docker.io names", () => {

@@ -39,6 +39,6 @@ export function dependentContainers(
   };
   const ids = new Set(images.filter(isAffected).map(({ id }) => id));
   return containers
-    .filter(({ imageId, labels }) => ids.has(imageId) && labels[LOCK_LABEL] === undefined)
+    .filter(({ imageId, labels }) => ids.has(imageId) && !labels[LOCK_LABEL])
     .map(({ name }) => name);
 }
