@@ -252,7 +252,7 @@ export class Cluster extends EventEmitter<{ view: [View, readonly Change[]]; pro
    */
   async takeFarewell({ name, boot }: Farewell, address: string): Promise<boolean> {
     const agent = agentName(name, boot);
-    if (this.#closed || !this.#isAt(agent, address)) return false;
+    if (this.#closed || !isAt(this.#records, agent, address)) return false;
     this.#departed.set(agent, boot);
     await Promise.race([this.#agent.forceLeave(agent), this.#untilNotAlive(agent)]);
     this.#schedule.refreshSoon();
@@ -262,11 +262,10 @@ export class Cluster extends EventEmitter<{ view: [View, readonly Change[]]; pro
   /** Answers a query that has reached the identity server from this address: see `IdentityServer.onQuery`. */
   async takeQuery(query: DirectQuery, address: string): Promise<Uint8Array | undefined> {
     if (this.#closed || query.to !== this.#self) return undefined;
-    return await this.#answerer.answerDirect(query, (agent) => this.#isAt(agent, address));
-  }
-
-  #isAt(agent: string, address: string): boolean {
-    return this.#records.some(({ Name, Addr }) => Name === agent && ipLiteral(Addr) === address);
+    // Without its agent, a balancer would confirm a drain and never see the tags that keep it in force.
+    const records = await this.#agent.members().catch(() => []);
+    const alive = records.filter(({ Status }) => Status === 'alive');
+    return await this.#answerer.answerDirect(query, (agent) => isAt(alive, agent, address));
   }
 
   async #untilNotAlive(agent: string): Promise<void> {
@@ -394,4 +393,8 @@ export class Cluster extends EventEmitter<{ view: [View, readonly Change[]]; pro
       this.#log.error({ err: error }, 'a view listener failed');
     }
   }
+}
+
+function isAt(records: readonly MemberRecord[], agent: string, address: string): boolean {
+  return records.some(({ Name, Addr }) => Name === agent && ipLiteral(Addr) === address);
 }

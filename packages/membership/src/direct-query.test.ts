@@ -22,6 +22,7 @@ const member = (Name: string, Port = 7946): MemberRecord => ({
   Tags: {},
   Status: 'alive',
 });
+const MEMBERS = [member('ha'), member('s1'), { ...member('s3'), Status: 'left' }];
 const drain = (nonce = '1', from = 's1') => ({
   to: 'ha',
   Name: 'drain',
@@ -31,7 +32,7 @@ const drain = (nonce = '1', from = 's1') => ({
 /** A balancer whose agent loses every query. */
 async function openBalancer() {
   const agent = await FakeAgent.listen(({ command, seq }, connection) =>
-    connection.reply(seq, command === 'members' ? { Members: [member('ha'), member('s1')] } : undefined),
+    connection.reply(seq, command === 'members' ? { Members: MEMBERS } : undefined),
   );
   const cluster = Cluster.open({
     node: 'ha',
@@ -45,7 +46,7 @@ async function openBalancer() {
   const handler = vi.fn(async () => APPLIED);
   cluster.queries.answer(drainQuery, handler);
   cluster.queries.answer({ ...drainQuery, name: 'secret', isDirect: false }, handler);
-  return { cluster, handler };
+  return { agent, cluster, handler };
 }
 
 async function askAt(onQuery: IdentityServer['onQuery'], send: SendQuery) {
@@ -80,6 +81,7 @@ test('gossip still answers when the direct connection is declined', async () => 
 test.each([
   ['from another address', drain(), '127.0.0.2'],
   ['from an unknown node', drain('1', 's2'), '127.0.0.1'],
+  ['from a node that has left', drain('1', 's3'), '127.0.0.1'],
   ['for an earlier holder of the address', { ...drain(), to: 'old' }, '127.0.0.1'],
   ['that requires gossip', { ...drain(), Name: 'secret' }, '127.0.0.1'],
   ['that is not JSON', { ...drain(), Payload: Buffer.from('{') }, '127.0.0.1'],
@@ -87,6 +89,12 @@ test.each([
   const { cluster, handler } = await openBalancer();
   expect(await cluster.takeQuery(query, address)).toBeUndefined();
   expect(handler).not.toHaveBeenCalled();
+});
+
+test('a balancer that loses its agent does not confirm a drain', async () => {
+  const { agent, cluster } = await openBalancer();
+  agent.down();
+  expect(await cluster.takeQuery(drain(), '127.0.0.1')).toBeUndefined();
 });
 
 test('the gossiped copy gets the same answer, and does not drain the node again', async () => {

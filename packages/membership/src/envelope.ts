@@ -7,7 +7,7 @@ const MAX_REASON = 200;
 /** Serf delivers a query without its sender and its deadline, so the payload has them. */
 const AskEnvelope = v.object({
   from: v.pipe(v.string(), v.check(isNodeName, 'must be a node name')),
-  /** Identifies the query in the logs of both nodes. */
+  /** Identifies the query in the logs of both nodes, and its two copies if it is direct. */
   nonce: v.pipe(v.string(), v.maxLength(32)),
   /** How long the asking node waits, ms. */
   limitMs: v.pipe(v.number(), v.minValue(1), v.maxValue(3_600_000)),
