@@ -55,9 +55,6 @@ export async function hostImage(stage: Stage): Promise<string> {
 /** A Docker engine in a container, which the stage removes with everything on that engine. */
 export class NestedEngine {
   readonly container: TestContainer;
-  /** For DOCKER_HOST on this machine. */
-  readonly address: string;
-  readonly client: Docker;
 
   static async start(
     stage: Stage,
@@ -80,8 +77,15 @@ export class NestedEngine {
 
   private constructor(container: TestContainer) {
     this.container = container;
-    this.address = `tcp://127.0.0.1:${container.port(ENGINE_PORT)}`;
-    this.client = dockerAt({ DOCKER_HOST: this.address });
+  }
+
+  /** For DOCKER_HOST on this machine. It changes when the container restarts. */
+  get address(): string {
+    return `tcp://127.0.0.1:${this.container.port(ENGINE_PORT)}`;
+  }
+
+  get client(): Docker {
+    return dockerAt({ DOCKER_HOST: this.address });
   }
 
   /**

@@ -21,6 +21,10 @@ Host unknown-user
 Host behind-jump
   ProxyJump server
   Port 22
+Host 10.* 172.* 192.168.*
+  HostName %h
+  ProxyJump server
+  Port 22
 Host interactive
   RequestTTY force
   RemoteCommand tmux
@@ -60,7 +64,7 @@ export class SshServer {
   /** @param container runs `SSHD` from `hostImage`, and publishes port 22 */
   static async attach(stage: Stage, container: TestContainer): Promise<SshServer> {
     const server = new SshServer(container, await installClient(stage, container));
-    await until('sshd to listen', async () => (await server.#log()).includes('Server listening'));
+    await untilListening(container);
     return server;
   }
 
@@ -71,7 +75,7 @@ export class SshServer {
 
   /** The number of successful logins so far. */
   async logins(): Promise<number> {
-    return (await this.#log()).split('Accepted publickey').length - 1;
+    return (await readLog(this.#container)).split('Accepted publickey').length - 1;
   }
 
   /** The number of open connections. */
@@ -87,10 +91,15 @@ export class SshServer {
   async shell(script: string): Promise<string> {
     return (await this.#container.exec(['sh', '-c', script])).stdout;
   }
+}
 
-  async #log(): Promise<string> {
-    return (await this.#container.readFile(LOG)) ?? '';
-  }
+async function readLog(container: TestContainer): Promise<string> {
+  return (await container.readFile(LOG)) ?? '';
+}
+
+/** @param container runs `SSHD` */
+export async function untilListening(container: TestContainer): Promise<void> {
+  await until('sshd to listen', async () => (await readLog(container)).includes('Server listening'));
 }
 
 /** @returns the directory of the `ssh` command */

@@ -95,18 +95,18 @@ export class SwarmApp {
   /**
    * Writes the override file. The first machine is the server.
    *
-   * @param swarm the keys of x-rollcall.swarm besides `hosts`, or false for one host
+   * @param swarm the keys of x-rollcall.swarm besides `hosts`, or its whole value
    */
-  async configure(swarm: object | false, { cluster = {}, services = {} } = {}): Promise<void> {
+  async configure(swarm: object | boolean, { cluster = {}, services = {} } = {}): Promise<void> {
     const { all } = this.#machines;
     const hosts = Object.fromEntries(all.map(({ name, host }) => [name, host]));
-    const extension = { host: all[0]?.host, swarm: swarm && { hosts, ...swarm }, ...cluster };
+    const extension = { host: all[0]?.host, swarm: typeof swarm === 'boolean' ? swarm : { hosts, ...swarm }, ...cluster };
     await this.#write('compose.override.yaml', JSON.stringify({ 'x-rollcall': extension, services }));
   }
 
   /** Makes a machine's engine the terminal's local one. */
-  async logInTo({ localHost }: Machine): Promise<void> {
-    await this.#terminal.run(`eval export DOCKER_HOST=${localHost}`);
+  async logInTo({ socket }: Machine): Promise<void> {
+    await this.#terminal.run(`eval export DOCKER_HOST=unix://${socket}`);
   }
 
   /** @returns stdout and stderr of a `rollcall` command, followed by the exit code */

@@ -21,7 +21,8 @@ beforeAll(async () => {
   machines = await SwarmMachines.start(stage, ['one', 'two'], false);
   [manager, worker] = machines.all as [Machine, Machine];
   app = await SwarmApp.open(stage, machines);
-  await app.configure({});
+  await worker.startSshd(stage);
+  await app.configure(true);
 });
 
 afterAll(async () => {
@@ -65,9 +66,11 @@ test('one command deploys the app to every host', async () => {
 test('a node on another host has its variables and secrets, and reaches the database and other services', async () => {
   const script = `const get = async (url) => (await fetch(url)).text();
     Promise.all([get("http://db:8000/starts"), get("http://web/health")]).then((all) =>
-      console.log(process.env.GREETING, fs.readFileSync("/run/secrets/token", "utf8"), ...all));`;
+      console.log(process.env.GREETING, fs.readFileSync("/run/secrets/token", "utf8"), ...all,
+        "encrypted:", "encrypt_key" in require("/run/rollcall/serf.json")));`;
   const output = await app.succeed(`exec ${first.nodeOn(worker, 'web')} -- node -e '${script}'`);
   expect(output).toContain('Hello, {{.Name}} first-token start\n {"healthy":true}');
+  expect(output).toContain('encrypted: true');
   const ca = await app.succeed(`exec ${first.nodeOn(manager, null)} -- cat /run/rollcall/local-ca.pem`);
   expect(ca).toContain('BEGIN CERTIFICATE');
   expect(await app.succeed('run web -- cat /run/secrets/token')).toContain('first-token');
@@ -100,7 +103,7 @@ test('drain, why and maintenance work across hosts', async () => {
 
 test('a new image, a new secret and new balancers lose no request', async () => {
   await app.set({ VERSION: '2', TOKEN: 'second-token' });
-  await app.configure({}, { cluster: { 'balancer-env': { ROLLCALL_WAIT_SECONDS: 20 } } });
+  await app.configure(true, { cluster: { 'balancer-env': { ROLLCALL_WAIT_SECONDS: 20 } } });
   expect(await harmedBy(() => app.succeed('deploy --watch 1'))).toEqual([]);
   const second = await app.ps();
   expect(second.nodeOn(worker, null)).not.toBe(first.nodeOn(worker, null));

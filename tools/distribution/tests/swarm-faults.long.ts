@@ -3,7 +3,7 @@ import { cpus, loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isHarmed, KINDS, type RequestRecord } from '@rollcall/churn';
 import { AcmeServer, request, Stage, until } from '@rollcall/testkit';
-import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { randomLetters, removeNamed } from './named.ts';
 import { hostImage } from './nested-engine.ts';
 import { certificateAt, FAILING_COMMAND, requestsDuring, respondingAt, SwarmApp } from './swarm-app.ts';
@@ -55,6 +55,12 @@ async function untilAllServe(): Promise<void> {
     expect(nodes).toHaveLength(3);
     for (const machine of machines.all) expect(await respondingAt(machine)).toEqual(nodes);
     return true;
+  });
+}
+
+async function untilReplacedAt(machine: Machine): Promise<void> {
+  await until('three nodes to respond again', () => respondingAt(machine), {
+    accept: (names) => names.length === 3 && names.every((name) => name.startsWith('web-')),
   });
 }
 
@@ -274,7 +280,7 @@ test('a host that is cut off costs only its requests in flight, blocks no comman
       await untilHostIs('down', one, three);
       await expectOutOfRotation(node, cutAt, [one, two]);
       expect(await app.succeed('ps')).toContain('three: it is down');
-      await until('a replacement', async () => (await respondingAt(one)).length === 3);
+      await untilReplacedAt(one);
     });
     await untilAllServe();
   };
@@ -283,7 +289,7 @@ test('a host that is cut off costs only its requests in flight, blocks no comman
   expect((await app.ps()).hostsOf('web')).toEqual(ALL);
 });
 
-test('a host that is killed costs only its requests in flight, misses a deploy, and returns', async () => {
+test('a host that is killed costs only its requests in flight, blocks no command, misses a deploy, and returns', async () => {
   const node = (await app.ps()).nodeOn(three, 'web');
   await untilCalm();
   let killedAt = 0;
@@ -294,6 +300,12 @@ test('a host that is killed costs only its requests in flight, misses a deploy, 
     await expectOutOfRotation(node, killedAt, [one, two]);
     await app.set({ VERSION: '3' });
     expect(await app.succeed('deploy')).toContain('the host three is down');
+    expect(await app.succeed('releases')).toMatch(/^RELEASE/m);
+    const survivor = (await app.ps()).nodeOn(two, 'web');
+    const onSurvivor = [`exec ${survivor} -- true`, `drain ${survivor}`, `drain ${survivor} --undo`];
+    for (const line of [...onSurvivor, 'run web -- true', 'maintenance web --undo', 'scale 4', 'scale 3'])
+      await app.succeed(line);
+    for (const line of ['rollback', 'deploy']) await app.succeed(`${line} --watch 0`);
     await three.engine.container.start();
     await untilAllServe();
     expect(await app.succeed('ps')).toContain('three: it has missed a deploy');
@@ -306,22 +318,26 @@ test('a host that is killed costs only its requests in flight, misses a deploy, 
 test('the other hosts serve while the only manager is cut off, and its database never runs twice', async () => {
   const { harmed, cutAt, restoredAt } = await cutOffDatabaseHost(async () => {
     for (const machine of [two, three]) await untilHostIs('down', one, machine);
-    await until('replacements', async () => (await respondingAt(one)).length === 3);
+    await untilReplacedAt(one);
   });
   // The manager took the other hosts for dead, so Swarm restarts their balancers and port holders when it returns.
-  const isDuringCut = ({ sentAt, endedAt }: RequestRecord) => sentAt < cutAt + 2_000 || endedAt < restoredAt;
-  expectOnlyInFlight(harmed.filter(isDuringCut), cutAt);
+  const isAtRestart = ({ sentAt }: RequestRecord) => sentAt > restoredAt - 2_000 && sentAt < restoredAt + 30_000;
+  expectOnlyInFlight(harmed.filter((request) => !isAtRestart(request)), cutAt);
 });
 
 test('with three managers, the first is cut off and returns at the cost of its requests in flight', async () => {
   await one.docker('node', 'promote', 'two', 'three');
+  onTestFinished(async () => {
+    for (const [index, { name }] of [two, three].entries()) {
+      await one.docker('node', 'demote', name);
+      await untilManagers(2 - index, one);
+    }
+  });
   await untilManagers(3, one);
   const { harmed, cutAt } = await cutOffDatabaseHost(async () => {
     await untilHostIs('down', two, one);
-    await until('a replacement', async () => (await respondingAt(two)).length === 3);
+    await untilReplacedAt(two);
   });
-  await one.docker('node', 'demote', 'two', 'three');
-  await untilManagers(1, one);
   expectOnlyInFlight(harmed, cutAt);
 });
 
@@ -362,7 +378,7 @@ test("a host that has missed the balancers' image refuses clients until the next
   await withThreeCutOff(async () => {
     await rebuild('rollcall/haproxy');
     await untilHostIs('down', one, three);
-    await until('a replacement', async () => (await respondingAt(one)).length === 3);
+    await untilReplacedAt(one);
     expect(await app.succeed('upgrade')).toContain("the host three lacks the balancers' new image");
   });
   await untilNothingRuns(three);
@@ -426,11 +442,24 @@ test('the cluster moves back to one host with its data and certificate, even if 
   for (const machine of [two, three]) await untilNothingRuns(machine);
 });
 
+test('on one host, an upgrade of the only balancer loses no request, and a reboot needs no command', async () => {
+  const balancer = () => one.docker('ps', '--quiet', '--filter', 'label=rollcall.role=balancer');
+  const before = await balancer();
+  await rebuild('rollcall/haproxy');
+  expect(await harmedBy(() => app.succeed('upgrade'), [one])).toEqual([]);
+  expect(await balancer()).not.toBe(before);
+  const [nodes, certificate] = [await respondingAt(one), await certificateAt(one)];
+  await one.engine.container.kill();
+  await one.engine.container.start();
+  await until('the same nodes', () => respondingAt(one), { accept: (seen) => `${seen}` === `${nodes}` });
+  expect(await certificateAt(one)).toBe(certificate);
+});
+
 test('a local manager gets a new cluster, and deploys to it without a lost request', async () => {
   await app.succeed('down');
   await one.engine.load(await stage.docker.getImage('rollcall/webapp').get());
   await app.logInTo(one);
-  await app.configure({}, { cluster: { host: undefined } });
+  await app.configure({ mtu: 1400 }, { cluster: { host: undefined } });
   expect(await app.succeed('deploy')).toMatch(/add the host two.*first-token.*runs release 1/s);
   await untilAllServe();
   await app.set({ VERSION: '5' });
@@ -438,4 +467,13 @@ test('a local manager gets a new cluster, and deploys to it without a lost reque
   const overview = await app.ps();
   expect(overview.hostsOf('web')).toEqual(ALL);
   expect(await app.succeed(`exec ${overview.nodeOn(two, 'web')} -- printenv VERSION`)).toBe('5\nexit 0\n');
+  // VXLAN takes 50 bytes.
+  expect(await app.succeed('exec web -- sh -c "cat /sys/class/net/*/mtu"')).toMatch(/^1350$/m);
+});
+
+test('down finishes while a host is down', async () => {
+  await three.engine.container.kill();
+  await untilHostIs('down', one, three);
+  expect(await app.succeed('down')).toContain('the host three is down');
+  for (const machine of [one, two]) await untilNothingRuns(machine);
 });

@@ -1,7 +1,7 @@
 import { type Stage, type TestContainer, until } from '@rollcall/testkit';
 import { hostImage, NestedEngine } from './nested-engine.ts';
 import { newestEngineOptions } from './newest-engine.ts';
-import { SSHD, SshServer } from './ssh-server.ts';
+import { SSHD, SshServer, untilListening } from './ssh-server.ts';
 
 /** The machines and the sshd share this directory, which has the socket of each engine. */
 const SOCKETS = '/engines';
@@ -10,13 +10,13 @@ const SOCKETS = '/engines';
 export class Machine {
   readonly name: string;
   readonly engine: NestedEngine;
-  /** The engine's address for a user who is logged in to the server. */
-  readonly localHost: string;
+  /** The path of the engine's socket on this machine. */
+  readonly socket: string;
 
   constructor(name: string, engine: NestedEngine, sockets: string) {
     this.name = name;
     this.engine = engine;
-    this.localHost = `unix://${sockets}/${name}.sock`;
+    this.socket = `${sockets}/${name}.sock`;
   }
 
   /** The engine's address, for the `ssh` of its `SwarmMachines`. */
@@ -35,6 +35,13 @@ export class Machine {
   async address(): Promise<string> {
     const { Networks } = (await this.engine.container.inspect()).NetworkSettings;
     return Object.values(Networks)[0]?.IPAddress ?? '';
+  }
+
+  /** Runs an sshd at the machine's own address, until the machine restarts. */
+  async startSshd(stage: Stage): Promise<void> {
+    const network = `container:${this.engine.container.id}`;
+    const binds = [`${this.socket}:/run/docker.sock`];
+    await untilListening(await stage.run({ image: await hostImage(stage), cmd: SSHD, network, binds }));
   }
 
   /** Drops the incoming packets that match an iptables rule, while an action runs. */
@@ -80,7 +87,7 @@ export class SwarmMachines {
       return new Machine(name, engine, sockets);
     };
     const [sshd, ...machines] = await Promise.all([
-      stage.run({ image, cmd: SSHD, ports: [22], binds: [shared] }),
+      stage.run({ image, cmd: SSHD, network, ports: [22], binds: [shared] }),
       ...names.map(start),
     ]);
     return new SwarmMachines(
