@@ -2,7 +2,7 @@ import { Load, median, rounded } from '@rollcall/churn';
 import { type Stage, until } from '@rollcall/testkit';
 import { delayedAppCommand } from '../demo-app.ts';
 import { POSTS } from '../posts.ts';
-import type { Goal } from '../result.ts';
+import { type Goal, goalWithReason } from '../result.ts';
 import { MIB, usageDuring } from '../usage.ts';
 import type { CliCluster } from './cli-cluster.ts';
 
@@ -18,7 +18,10 @@ export function appImage(stage: Stage, version: string): Promise<string> {
 export async function measureDeploy(cluster: CliCluster, nodes: number, goalSeconds: number): Promise<Goal> {
   const image = await appImage(cluster.stage, `for${nodes}`);
   await cluster.run('scale', String(nodes));
-  return under(`deploy of ${nodes} nodes`, await cluster.seconds('deploy', image), goalSeconds, 's');
+  return goalWithReason(
+    under(`deploy of ${nodes} nodes`, await cluster.seconds('deploy', image), goalSeconds, 's'),
+    'the two watches take 10 s, and each batch waits for its apps to start and for Docker',
+  );
 }
 
 export async function measureReplacement(cluster: CliCluster): Promise<Goal> {

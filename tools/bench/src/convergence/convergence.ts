@@ -100,7 +100,6 @@ function stagesTable(found: readonly Found[]): Findings['tables'][number] {
 }
 
 function goalOf({ options, followed }: Found): Goal {
-  const turnMs = Math.round((1_000 * (options.nodes + 1)) / options.rate);
   const times = spread(followed.readyToFirstAnswer);
   const [middle, p99] = middleAndTail(times);
   return goalWithReason(
@@ -110,7 +109,6 @@ function goalOf({ options, followed }: Found): Goal {
       measured: times.count > 0 ? `${middle} ms, p99 ${p99} ms` : 'never',
       isMet: times.median <= 100 && times.p99 <= 300,
     },
-    `the app starts alongside its node, and is ready before that has joined; round robin adds up to ${turnMs} ms; ` +
-      'with many nodes, the machine is overloaded',
+    'the demo app is ready before its node has joined, and then waits for its turn; see [the steps](#from-a-ready-app-to-its-first-response)',
   );
 }

@@ -18,15 +18,9 @@ const small = { protocol: 'http', path: '/small' } as const;
 export const COMPARISONS: readonly Comparison[] = [
   { ...small, name: '100 bytes, keep-alive', goal: { ratio: 1.15, peer: minimal } },
   { ...small, name: '100 bytes, HTTP/2', protocol: 'h2', goal: { ratio: 1.15, peer: minimal } },
+  { ...small, name: 'full TLS handshake', protocol: 'https', goal: { ratio: 1.03, peer: minimal } },
   { ...small, name: '100 bytes, with settings', hasSettings: true, goal: { ratio: 1.3, peer: minimal } },
   { ...small, name: 'new connection', isNewConnection: true, goal: { ratio: 1.3, peer: nginx.name } },
-  {
-    ...small,
-    name: 'new TLS connection',
-    protocol: 'https',
-    isNewConnection: true,
-    goal: { ratio: 1.03, peer: minimal },
-  },
   { name: '1 MiB download', protocol: 'http', path: '/large', goal: { ratio: 0.7 } },
 ];
 
@@ -53,8 +47,8 @@ export function costTables(
       ...table('CPU per request, µs', 'cpuUs'),
       note:
         `CPU time of the proxy's whole container. Medians of ${rounds} alternating rounds of ${seconds} s, with 32 concurrent ` +
-        'requests from wrk or h2load to two nginx servers, all on the same cores. Only Rollcall counts each request, and ' +
-        'only Rollcall has settings in that row: `allow-from`, `max-body` and a response header. TLS sessions may resume.',
+        'requests from wrk, h2load or ab to two nginx servers, all on the same cores. Only Rollcall counts each request, and ' +
+        'only Rollcall has settings in that row: `allow-from`, `max-body` and a response header.',
     },
     table('Requests per second', 'requestsPerSecond'),
     table('Latency, p99 in ms', 'p99Ms'),

@@ -1,8 +1,10 @@
+import { spread } from '@rollcall/churn';
 import { type Cluster, type TestContainer, withPackages } from '@rollcall/testkit';
 
 /** A kind of request. */
 export interface Workload {
   readonly name: string;
+  /** With `https`, each request opens a new connection. */
   readonly protocol: 'http' | 'https' | 'h2';
   readonly path: '/small' | '/large';
   readonly isNewConnection?: true;
@@ -13,11 +15,12 @@ export interface Workload {
 export interface LoadResult {
   readonly requests: number;
   readonly requestsPerSecond: number;
-  /** NaN for HTTP/2, for which h2load reports no percentiles. */
   readonly p99Ms: number;
 }
 
 const CONNECTIONS = 32;
+/** h2load appends a line for each request, with its duration in µs as the third field. */
+const H2_LOG = '/h2load.log';
 
 /** Makes wrk print its result as JSON in the last line. It measures in µs. */
 const REPORT = `done = function(summary, latency)
@@ -28,12 +31,12 @@ const REPORT = `done = function(summary, latency)
 end
 `;
 
-/** Sends requests with wrk or h2load, from a container in the cluster's network. */
+/** Sends requests with wrk, h2load or ab, from a container in the cluster's network. */
 export class LoadGenerator {
   readonly #container: TestContainer;
 
   static async start({ stage, network }: Cluster): Promise<LoadGenerator> {
-    const image = await stage.image('load', withPackages(['wrk', 'nghttp2-client', 'openssl', 'curl']));
+    const image = await stage.image('load', withPackages(['wrk', 'nghttp2-client', 'apache2-utils', 'openssl', 'curl']));
     const files = { '/report.lua': REPORT };
     return new LoadGenerator(await stage.run({ image, cmd: ['sleep', 'infinity'], files, network }));
   }
@@ -65,8 +68,12 @@ export class LoadGenerator {
   /** @throws Error if any request fails */
   async run(host: string, workload: Workload, seconds: number): Promise<LoadResult> {
     const url = urlOf(host, workload);
-    const { failed, ...result } =
-      workload.protocol === 'h2' ? await this.#h2load(url, seconds) : await this.#wrk(url, workload, seconds);
+    const generators = {
+      http: () => this.#wrk(url, workload, seconds),
+      https: () => this.#ab(url, seconds),
+      h2: () => this.#h2load(url, seconds),
+    };
+    const { failed, ...result } = await generators[workload.protocol]();
     if (failed > 0) throw new Error(`${failed} requests to ${url} failed`);
     return result;
   }
@@ -88,12 +95,25 @@ export class LoadGenerator {
       '--clients=4',
       `-m${CONNECTIONS / 4}`,
       `--duration=${seconds}`,
+      `--log-file=${H2_LOG}`,
       url,
     ]);
     const [, requests, failed] = /(\d+) succeeded, (\d+) failed/.exec(output) ?? [];
     if (requests === undefined) throw new Error(`h2load printed no result: ${output}`);
     const requestsPerSecond = Number(requests) / seconds;
-    return { requests: Number(requests), requestsPerSecond, p99Ms: Number.NaN, failed: Number(failed) };
+    const durations = await this.#exec(['sh', '-c', `cut --fields 3 ${H2_LOG} && rm ${H2_LOG}`]);
+    const p99Ms = spread(durations.trim().split('\n').map(Number)).p99 / 1_000;
+    return { requests: Number(requests), requestsPerSecond, p99Ms, failed: Number(failed) };
+  }
+
+  /** Each request makes a full TLS handshake, whereas wrk would resume its sessions. */
+  async #ab(url: string, seconds: number) {
+    const output = await this.#exec(['ab', '-q', '-c', `${CONNECTIONS}`, '-t', `${seconds}`, url]);
+    const figure = (label: string) => Number(new RegExp(`${label}:? +([\\d.]+)`).exec(output)?.[1]);
+    const requests = figure('Complete requests');
+    if (Number.isNaN(requests)) throw new Error(`ab printed no result: ${output}`);
+    const failed = figure('Failed requests') + (figure('Non-2xx responses') || 0);
+    return { requests, requestsPerSecond: figure('Requests per second'), p99Ms: figure('99%'), failed };
   }
 
   async #exec(command: readonly string[]): Promise<string> {

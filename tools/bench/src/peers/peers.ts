@@ -21,7 +21,7 @@ const FULL = {
 };
 /** One workload for each load generator. */
 const QUICK = {
-  cost: { workloads: COMPARISONS.slice(0, 2), rounds: 1, seconds: 1 },
+  cost: { workloads: COMPARISONS.slice(0, 3), rounds: 1, seconds: 1 },
   changes: { nodes: 1, rounds: 1, pauseSeconds: 0, rate: 30, settleMs: 0 },
   startSeconds: 0,
 };
