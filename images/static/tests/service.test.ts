@@ -10,10 +10,10 @@ afterAll(() => cluster.close());
 it('joins the balancer when it starts, and leaves when it is stopped', async () => {
   const balancer = await cluster.balancer();
   const node = await cluster.web('n1', { image: 'rollcall/static' });
-  const answer = await until('an answer of the node', () => balancer.get(), {
+  const response = await until('a response from the node', () => balancer.get(), {
     accept: ({ status }) => status === 200,
   });
-  expect(answer.text()).toContain('<title>rollcall/static</title>');
+  expect(response.text()).toContain('<title>rollcall/static</title>');
   expect(await node.container.stop()).toBe(0);
   await until('the balancer to remove it', () => balancer.registered(), {
     accept: (names) => !names.includes('n1'),

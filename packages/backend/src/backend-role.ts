@@ -15,13 +15,13 @@ export interface BackendType {
   readonly port: number;
   /** The default of ROLLCALL_CHECK: a path, or `tcp`. */
   readonly check: string;
-  /** The services beside Serf and the handler; none where the app runs in another container. */
+  /** The services besides Serf and the handler; none where the app runs in another container. */
   readonly services: readonly Service[];
   /** Has to pass, too, for the app to be ready: runs when the check that the balancers make as well has passed. */
   readonly probe?: Probe;
   /** ROLLCALL_PORT may be `none`, for an app that takes no requests: no balancer then knows the node. */
   readonly mayBeWorker?: boolean;
-  /** Variables beside those of every backend, which the services read from their environment. */
+  /** Variables besides those of every backend, which the services read from their environment. */
   readonly variables?: Variables;
 }
 

@@ -35,7 +35,7 @@ export interface StatusRange {
 /** In place of a port, for an app that takes no requests; in the environment it is the word `none`. */
 export const NO_PORT = 0;
 
-/** The variables of a backend beside those of every image, with the defaults of its type. */
+/** The variables of a backend besides those of every image, with the defaults of its type. */
 export function backendVariables(defaults: {
   readonly port: number;
   readonly check: string;

@@ -15,7 +15,7 @@ export interface ArchiveFile {
 /** Path -> its content, or content and permissions. */
 export type ArchiveFiles = Readonly<Record<string, string | Buffer | ArchiveFile>>;
 
-/** A tar archive of files, in this order, to unpack at `/`. It has no entries for folders. */
+/** A tar archive of files, in this order, to unpack at `/`. It has no entries for directories. */
 export function archiveOf(files: ArchiveFiles, { mtime = new Date() } = {}): Readable {
   const archive = pack();
   for (const [path, file] of Object.entries(files)) {

@@ -29,7 +29,7 @@ export class SshError extends Error {
   }
 }
 
-/** The HTTP status of an engine's answer that refuses something; undefined where there was no answer. */
+/** The HTTP status of an engine's answer that rejects something; undefined where there was no answer. */
 export function statusOf(error: unknown): number | undefined {
   return (error as { statusCode?: number }).statusCode;
 }

@@ -151,7 +151,7 @@ async function connect(variables: DockerVariables): Promise<FoundEngine | Proble
   }
 }
 
-/** Advice for a socket that refuses the user. */
+/** Advice for a socket that rejects the user. */
 export function accessAdvice(socket: string): string {
   const group = groupOf(socket);
   if (group === undefined)

@@ -11,7 +11,7 @@ export interface DockerVariables {
   readonly DOCKER_TLS_VERIFY?: string | undefined;
   /** Any value: by TLS, whatever the engine's certificate is, unless `DOCKER_TLS_VERIFY` is set, too. */
   readonly DOCKER_TLS?: string | undefined;
-  /** The folder with ca.pem, cert.pem and key.pem; `~/.docker` where it is absent. */
+  /** The directory with ca.pem, cert.pem and key.pem; `~/.docker` where it is absent. */
   readonly DOCKER_CERT_PATH?: string | undefined;
 }
 
@@ -53,7 +53,7 @@ export function readContext(name: string): DockerVariables | undefined {
   };
 }
 
-/** A file in docker's folder; undefined when it is missing or invalid, which `docker` ignores as well. */
+/** A file in docker's directory; undefined when it is missing or invalid, which `docker` ignores as well. */
 function readJson<Schema extends v.GenericSchema>(
   file: string,
   schema: Schema,

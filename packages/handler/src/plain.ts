@@ -2,7 +2,7 @@ import type { Role } from './role.ts';
 import { settings } from './settings.ts';
 
 /**
- * By this file `/init` knows a configuration that is valid beyond doubt, and starts the app beside the handler instead of
+ * By this file `/init` knows a configuration that is valid beyond doubt, and starts the app alongside the handler instead of
  * after it. The first line is a regular expression (POSIX, extended) that each variable of the node has to match, as
  * `NAME=VALUE`; the others name the services that then start at once.
  *

@@ -24,7 +24,7 @@ export interface Role<V extends Variables = Variables> {
    */
   readonly name: string;
   readonly variables: V;
-  /** The services beside Serf and the handler; compiled into the image. */
+  /** The services besides Serf and the handler; compiled into the image. */
   readonly services: readonly Service[];
   /**
    * Makes the node a backend: what it announces at its start, before others know it. Its members are only polled, every

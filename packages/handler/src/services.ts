@@ -62,7 +62,7 @@ export const nodeServices: readonly Service[] = [
   defineService({
     name: AGENT,
     command: [`${PROGRAMS}/serf`, 'agent', '-config-file', AGENT_FILE],
-    // More threads cost an eighth of its processor time at rest, and Go's usual room for garbage 2 MB (measured).
+    // More threads cost an eighth of its CPU time at rest, and Go's usual room for garbage 2 MB (measured).
     environment: { GOMAXPROCS: '1', GOGC: '50' },
     isNodePart: true,
     // By SIGINT it leaves, for 3 s at most, then ends. By SIGTERM it only ends.

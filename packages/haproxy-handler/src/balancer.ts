@@ -65,7 +65,7 @@ export interface BalancerOptions {
   /** Undefined without port holders. */
   readonly gate?: Gate | undefined;
   readonly awayServicesPath: string;
-  /** The folder where `forget-service` asks. */
+  /** The directory where `forget-service` asks. */
   readonly removedServicesPath: string;
   /** Why HAProxy cannot start here, whatever its configuration. */
   readonly startProblem: string | undefined;

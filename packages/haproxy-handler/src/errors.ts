@@ -17,7 +17,7 @@ export const BALANCER_ERRORS = {
 
 export type BalancerErrorCode = keyof typeof BALANCER_ERRORS;
 
-/** The message says what went wrong, where, and what to do; `cause` says why. */
+/** The message explains what went wrong, where, and what to do; `cause` explains why. */
 export class BalancerError extends Error {
   readonly code: BalancerErrorCode;
   /** The message without what to do. */

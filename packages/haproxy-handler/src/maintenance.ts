@@ -37,7 +37,7 @@ function parseTold(text: string): Entries {
 export interface MaintenanceOptions {
   /** Where it is kept. */
   readonly path: string;
-  /** The folder where the image's command `maintenance` asks. */
+  /** The directory where the image's command `maintenance` asks. */
   readonly requests: string;
   readonly queries: Queries;
   readonly log: Log;

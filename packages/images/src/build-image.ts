@@ -6,7 +6,7 @@ import type { Engine } from './engine.ts';
 import { ImageError, messageOf } from './errors.ts';
 import { findImage, type ImageFound } from './find-image.ts';
 
-/** A build context: paths relative to its root, with `/` between folders. */
+/** A build context: paths relative to its root, with `/` between directories. */
 export type Context = ReadonlyMap<string, ArchiveFile>;
 
 export interface BuildRequest {

@@ -23,7 +23,7 @@ const MANIFESTS = ['npm/package.json', LOCK];
 /** An image in the list, by its tag. */
 type Carried = Readonly<Record<string, Pick<ImageSource, 'labels' | 'revision'>>>;
 
-/** Writes sources into a folder, for a package that carries them. */
+/** Writes sources into a directory, for a package that carries them. */
 export async function writeSources(folder: string, sources: readonly ImageSource[]): Promise<void> {
   await mkdir(folder, { recursive: true });
   for (const { tag, context } of sources) await writeFile(archiveIn(folder, tag), contextArchive(context));
@@ -33,13 +33,13 @@ export async function writeSources(folder: string, sources: readonly ImageSource
   await writeFile(join(folder, LIST), `${JSON.stringify(list, undefined, 2)}\n`);
 }
 
-/** The tags of the images that a folder has the sources of; none where there is no such folder. */
+/** The tags of the images that a directory has the sources of; none where there is no such directory. */
 export async function carriedImages(folder: string): Promise<string[]> {
   return Object.keys(await readList(folder));
 }
 
 /**
- * Makes sure that the engine has an image from a folder of sources, and builds its parents first where it lacks them in
+ * Makes sure that the engine has an image from a directory of sources, and builds its parents first where it lacks them in
  * the same version.
  *
  * @param tag `rollcall/<name>`
@@ -95,7 +95,7 @@ async function withPrograms({ context }: ImageSource, engine: Engine): Promise<M
   }
 }
 
-/** The engine's processor, as npm names it. */
+/** The engine's architecture, as npm names it. */
 async function cpuOf({ docker }: Engine): Promise<string> {
   const { Arch } = await docker.version();
   return Arch === 'amd64' ? 'x64' : Arch;

@@ -35,7 +35,7 @@ const aptOptions = [
 /** As above, but mmdebstrap itself needs the packages that it downloads. */
 const keepNoPackages = `echo 'APT::Keep-Downloaded-Packages "false";' > "$1/etc/apt/apt.conf.d/99rollcall"`;
 
-/** Scripts and sudo often run without the folders of system commands. */
+/** Scripts and sudo often run without the directories of system commands. */
 const PATH = `${process.env['PATH'] ?? ''}:/usr/sbin:/usr/bin:/sbin:/bin`;
 
 /** Files that differ between runs or machines. */

@@ -1,4 +1,4 @@
-/** Every code an `ImageError` can have; README.md says what each means and what to do. */
+/** Every code an `ImageError` can have; README.md explains what each means and what to do. */
 export const imageErrorCodes = [
   'BUILD_FAILED',
   'DEBIAN_FAILED',

@@ -7,7 +7,7 @@ export interface ContextFile {
   mode: number;
 }
 
-/** All files below `folder` by their path in it; none where there is no such folder. */
+/** All files below `folder` by their path in it; none where there is no such directory. */
 export async function readFiles(folder: string): Promise<Map<string, ContextFile>> {
   const entries = await readdir(folder, { recursive: true, withFileTypes: true }).catch((error) => {
     if (error.code === 'ENOENT') return [];

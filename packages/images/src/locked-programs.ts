@@ -15,7 +15,7 @@ const TAKEN = /^([^/]+)\/(bin\/.+|LICENSE)$/;
  *
  * @param manifests `package.json` and `package-lock.json`
  * @param cpu as npm names it: `x64`, `arm64`
- * @param to a folder that does not exist yet; after a failure it still does not
+ * @param to a directory that does not exist yet; after a failure it still does not
  * @returns its `node_modules`
  * @throws ImageError PROGRAMS_ABSENT where npm cannot get them
  */

@@ -22,7 +22,7 @@ export interface LogLine {
 export const NEWLINE = 0x0a;
 const SEGMENT_NAME = /^\d{16}$/;
 
-/** The segments of a folder, oldest first. */
+/** The segments of a directory, oldest first. */
 export function segmentsIn(folder: string): Segment[] {
   return readdirSync(folder)
     .filter((name) => SEGMENT_NAME.test(name))

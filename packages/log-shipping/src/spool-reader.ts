@@ -129,7 +129,7 @@ export class SpoolReader {
     try {
       return segmentsIn(this.#folder);
     } catch {
-      // The writer could not create the folder yet.
+      // The writer could not create the directory yet.
       return [];
     }
   }
@@ -157,7 +157,7 @@ function writePosition(folder: string, position: number, flag: 'w' | 'r+'): void
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     writeFileSync(positionFile(folder), String(position).padStart(16, '0'), { flag, mode: 0o600 });
   } catch {
-    // The writer logs it, as it writes to the same folder.
+    // The writer logs it, as it writes to the same directory.
   }
 }
 

@@ -1,7 +1,7 @@
 import { isNodeName } from './node-name.ts';
 import type { MemberRecord } from './wire.ts';
 
-/** An agent of an earlier release refuses a longer name. */
+/** An agent of an earlier release rejects a longer name. */
 const MAX_LENGTH = 63;
 
 /**

@@ -197,7 +197,7 @@ export class Cluster extends EventEmitter<{ view: [View, readonly Change[]]; pro
   /**
    * Has the agent announce these tags from now on, also after it was restarted. Resolves when its own record shows them
    * (a few ms; others see them within 200 ms, or by `spread`), or those of a later call. Throws `TAGS_INVALID`,
-   * `TAGS_TOO_LONG`, `ROOM_CLOSED`, and `RPC_REFUSED` when the agent refuses them.
+   * `TAGS_TOO_LONG`, `ROOM_CLOSED`, and `RPC_REFUSED` when the agent rejects them.
    */
   async setTags(tags: Tags): Promise<void> {
     const raw = encodeTags(tags);
@@ -245,7 +245,7 @@ export class Cluster extends EventEmitter<{ view: [View, readonly Change[]]; pro
   }
 
   /**
-   * Another node says that it ends. Its agent may be gone by now, so this one tells the others.
+   * Another node says that it ends. Its agent may be gone by now, so this one notifies the others.
    *
    * @param address where it says so from, which has to be its own
    * @returns whether this node knows it there

@@ -23,7 +23,7 @@ const DECODING: DecoderOptions = {
   maxExtLength: 1 << 10,
   maxArrayLength: 1 << 20,
   maxMapLength: 1 << 16,
-  // The decoder refuses a map with the key __proto__: one node with such a tag would hide all members.
+  // The decoder rejects a map with the key __proto__: one node with such a tag would hide all members.
   keyDecoder: {
     canBeCached: (byteLength) => byteLength === PROTO.length,
     decode: (bytes, offset, byteLength) => {

@@ -2,7 +2,7 @@ import type { BaseIssue } from 'valibot';
 
 const MAX_SHOWN = 40;
 
-/** Why a schema refuses a value, in one line: `tag "port" must be ..., but is "http"`. */
+/** Why a schema rejects a value, in one line: `tag "port" must be ..., but is "http"`. */
 export function complaint(kind: string, issue: BaseIssue<unknown>): string {
   const path = issue.path?.map((item) => String(item.key)).join('.');
   const what = path ? `${kind} ${JSON.stringify(path)}` : kind;

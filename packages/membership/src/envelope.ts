@@ -45,7 +45,7 @@ export function sealRefusal(reason: string): Uint8Array {
   return Buffer.from(JSON.stringify({ refused: reason.slice(0, MAX_REASON) }));
 }
 
-/** Checks an answer against the query's schema, or says why there is none. Never throws. */
+/** Checks an answer against the query's schema, or explains why there is none. Never throws. */
 export function openAnswer<Answer>(bytes: Uint8Array, schema: v.GenericSchema<Answer>): Opened<Answer> {
   const envelope = parse(bytes, AnswerEnvelope);
   if ('refused' in envelope) return envelope;

@@ -16,7 +16,7 @@ export function generateGossipKey(): string {
 export function parseGossipKey(text: string): string {
   const key = text.trim();
   const bytes = Buffer.from(key, 'base64');
-  // Buffer skips what is not base64; Serf refuses it.
+  // Buffer skips what is not base64; Serf rejects it.
   if (bytes.toString('base64') !== key) {
     throw new MembershipError('GOSSIP_KEY_INVALID', 'The gossip key is not base64');
   }

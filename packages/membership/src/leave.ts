@@ -7,7 +7,7 @@ const NEXT_GOSSIP_MS = 220;
 
 /**
  * Resolves when others know that an agent, which was asked to leave, has left. It tells them first that it is leaving. When
- * that is sent, its own record says `left`, and the next gossip tells the others. If one misses it, that takes the agent
+ * that is sent, its own record says `left`, and the next gossip notifies the others. If one misses it, that takes the agent
  * for `leaving` until it finds it gone.
  *
  * @param self the agent's name

@@ -69,7 +69,7 @@ export interface Answers<Answer> {
   missing: string[];
 }
 
-/** What a handler gets beside the payload. */
+/** What a handler gets besides the payload. */
 export interface QueryContext {
   /** The agent of the node that asks: see `agentName`. */
   from: string;

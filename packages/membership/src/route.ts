@@ -11,7 +11,7 @@ import { domainToASCII } from 'node:url';
  * - `sni:db.example.com:5432`: the same, left encrypted for the app
  * - `@internal`: nothing from outside; other containers call the service by its name
  *
- * Nodes announce this spelling. One of an earlier version refuses a member with any other, so what people may write
+ * Nodes announce this spelling. One of an earlier version rejects a member with any other, so what people may write
  * beyond it is converted. A host with an underscore cannot be, and stays refused.
  */
 export type Route = string;
@@ -66,7 +66,7 @@ export function isKnownBefore(route: Route): boolean {
 
 /**
  * Parses a route in any usual spelling: `http://Shop.Example.com:80/`, `münchen.example`. Undefined for what is not
- * one; `routesProblem` says why.
+ * one; `routesProblem` explains why.
  */
 export function parseRoute(text: string): Route | undefined {
   const read = readRoute(text);
@@ -84,7 +84,7 @@ export function parseRoutes(text: string): readonly Route[] | undefined {
   return [...new Set(known)];
 }
 
-/** Why `parseRoutes` refuses a text, to be read after "is not allowed: "; undefined where it does not. */
+/** Why `parseRoutes` rejects a text, to be read after "is not allowed: "; undefined where it does not. */
 export function routesProblem(text: string): string | undefined {
   const given = text.split(',');
   for (const each of given) {

@@ -35,7 +35,7 @@ export class TagReconciler {
 
   /**
    * Resolves when the agent's own record shows these tags, or later ones that replaced them. Rejects with `RPC_REFUSED`
-   * when the agent refuses them.
+   * when the agent rejects them.
    */
   set(tags: RawTags): Promise<void> {
     this.#desired = tags;

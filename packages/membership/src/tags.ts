@@ -158,7 +158,7 @@ export function detailsOf(tags: Tags): string | undefined {
   return formatDetails(tags);
 }
 
-/** Checks the tags of another node. Never throws: `refused` says what is wrong. */
+/** Checks the tags of another node. Never throws: `refused` explains what is wrong. */
 export function parseTags(raw: Record<string, unknown>): { tags: Tags } | { refused: string } {
   if (Object.keys(raw).length === 0) return { refused: 'it has not announced its role yet' };
   if (raw['role'] !== BACKEND) {

@@ -8,7 +8,7 @@ import type { MemberRecord } from './wire.ts';
 export type MemberStatus = 'alive' | 'leaving' | 'left' | 'failed';
 
 /**
- * A node as the local agent knows it. `refused` says why its name or its tags are not accepted: such a member is shown
+ * A node as the local agent knows it. `refused` explains why its name or its tags are not accepted: such a member is shown
  * to people, with its name escaped, and never acted on. With `isPending` that only lasts until its details have come.
  */
 export type Member = {

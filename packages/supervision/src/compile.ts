@@ -39,10 +39,10 @@ export async function compileScandir(services: readonly Service[], dir: string):
 }
 
 /**
- * What s6-svscan runs on: https://skarnet.org/software/s6/scandir.html, with a folder for each service:
+ * What s6-svscan runs on: https://skarnet.org/software/s6/scandir.html, with a directory for each service:
  * https://skarnet.org/software/s6/servicedir.html
  *
- * s6 writes into these folders, but not into these files. Nothing in them depends on where they are.
+ * s6 writes into these directories, but not into these files. Nothing in them depends on where they are.
  *
  * @throws SupervisionError `SERVICE_REPEATED`, `STOP_TOO_LONG`
  */
@@ -107,7 +107,7 @@ function outputFiles(service: Service, all: readonly Service[]): Record<string, 
   return { ...own, ...Object.fromEntries(optional) };
 }
 
-/** A folder for what only some containers run, in the scan directory and in that of a service: s6 ignores it. */
+/** A directory for what only some containers run, in the scan directory and in that of a service: s6 ignores it. */
 export const OPTIONAL = '.optional';
 
 /** Any file descriptor that the service does not use: s6-notifyoncheck closes it for the service. */

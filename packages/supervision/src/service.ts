@@ -33,7 +33,7 @@ export interface Stop {
   /** After this time the service's process group is killed, unless it has overtime. Default 3,000 ms. */
   readonly limitMs?: StopLimit;
   /**
-   * For a service that may use all of its limit for its work: then the next order begins, and the service has this time beside it
+   * For a service that may use all of its limit for its work: then the next order begins, and the service has this time alongside it
    * to end, before it is killed.
    */
   readonly overtimeMs?: StopLimit;

@@ -31,7 +31,7 @@ const POLL_INTERVAL_MS = 10_000;
 const RETRY_MS = 2_000;
 /** Other events follow soon: one callback is for all of them. */
 const AFTER_EVENT_MS = 50;
-/** There are many events while all services start, and the processor is busy. */
+/** There are many events while all services start, and the CPU is busy. */
 const WHILE_STARTING_MS = 500;
 
 /** Made in the scan directory when the container begins to stop. */

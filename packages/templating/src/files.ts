@@ -78,7 +78,7 @@ export async function writeIfChanged(
   text: string,
   { durable = true, mode = NEW_FILE_MODE }: WriteOptions = {},
 ): Promise<boolean> {
-  // A file that cannot be read can be replaced all the same, if its folder is writable.
+  // A file that cannot be read can be replaced all the same, if its directory is writable.
   const present = await readIfPresent(path).catch(() => undefined);
   if (present === text) return false;
   const temporary = join(dirname(path), `.${basename(path)}.${Math.random().toString(36).slice(2)}`);

@@ -29,7 +29,7 @@ export interface ConfigurationFileOptions {
   readonly settings: ConfigurationSettings;
   /** The ports that also accept the connections of a port holder; by default none. */
   readonly heldPorts?: () => readonly number[];
-  /** Why HAProxy refuses a file, or undefined. */
+  /** Why HAProxy rejects a file, or undefined. */
   readonly check: (path: string) => Promise<string | undefined>;
   readonly haproxy: LoadBalancer;
   /** Held while HAProxy reloads, so that no server is changed meanwhile. */
@@ -69,7 +69,7 @@ export class ConfigurationFile {
     return readIfPresent(this.#options.paths.configuration);
   }
 
-  /** Why HAProxy refuses this text, or undefined. */
+  /** Why HAProxy rejects this text, or undefined. */
   async check(text: string): Promise<string | undefined> {
     const { candidate } = this.#options.paths;
     try {

@@ -191,7 +191,7 @@ global
   # An old worker exits with its last connection, or after this many reloads.
   mworker-max-reloads ${OLD_PROCESSES_MAX}
 `;
-  // HAProxy refuses a last line without an end, which some editors leave behind.
+  // HAProxy rejects a last line without an end, which some editors leave behind.
   const end = body.endsWith('\n') ? '' : '\n';
   const text = `${head}\n${withHeldPorts(`${body}${end}`, heldPorts)}`;
   return { template, text, fingerprint, backendsAndPorts: new Set(placed), heldPorts };
@@ -316,7 +316,7 @@ function serverValues({ name, backend, address, port, weight, mode, protocol }: 
 type CompiledTemplate = TemplateSource & Template<TemplateValues>;
 
 /**
- * The last two, as one that is refused is tried beside the one in use. To compile takes far longer than to render,
+ * The last two, as one that is refused is tried alongside the one in use. To compile takes far longer than to render,
  * which happens every few seconds.
  */
 let lastCompiled: readonly CompiledTemplate[] = [];

@@ -15,7 +15,7 @@ import {
 } from './output.ts';
 import type { CurrentServer, HaproxyState, LoadBalancer, Step } from './state.ts';
 
-/** HAProxy answers in under a millisecond, but may have to wait for the processor. */
+/** HAProxy answers in under a millisecond, but may have to wait for the CPU. */
 const ANSWER_LIMIT_MS = 5_000;
 /** A configuration with thousands of servers takes seconds to load. */
 const RELOAD_LIMIT_MS = 30_000;
@@ -199,7 +199,7 @@ export class Haproxy implements LoadBalancer {
     }
   }
 
-  /** @param commands HAProxy runs each of them, even after one that it refuses */
+  /** @param commands HAProxy runs each of them, even after one that it rejects */
   async #command(commands: string | readonly string[], success = /^$/): Promise<void> {
     const line = [commands]
       .flat()

@@ -30,7 +30,7 @@ export class InMemoryHaproxy implements LoadBalancer {
   nextFailure: Error | undefined;
   /** Called before each reload. */
   onReload: () => void | Promise<void> = () => {};
-  /** Steps that it always refuses. */
+  /** Steps that it always rejects. */
   refuses: (step: Step) => boolean = () => false;
 
   async read(): Promise<HaproxyState> {

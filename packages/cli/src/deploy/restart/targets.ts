@@ -23,7 +23,7 @@ export function selectTargets(cluster: Cluster, name: string | undefined): Found
     });
   }
   const plain = plainContainers(cluster);
-  // Starting a container beside its successor would run two databases on one volume.
+  // Starting a container alongside its successor would run two databases on one volume.
   if (
     candidates.some(({ id, service }) => plain.some((each) => each.service === service && each.id !== id))
   ) {
