@@ -100,7 +100,11 @@ export class SwarmApp {
   async configure(swarm: object | boolean, { cluster = {}, services = {} } = {}): Promise<void> {
     const { all } = this.#machines;
     const hosts = Object.fromEntries(all.map(({ name, host }) => [name, host]));
-    const extension = { host: all[0]?.host, swarm: typeof swarm === 'boolean' ? swarm : { hosts, ...swarm }, ...cluster };
+    const extension = {
+      host: all[0]?.host,
+      swarm: typeof swarm === 'boolean' ? swarm : { hosts, ...swarm },
+      ...cluster,
+    };
     await this.#write('compose.override.yaml', JSON.stringify({ 'x-rollcall': extension, services }));
   }
 

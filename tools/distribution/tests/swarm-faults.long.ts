@@ -321,8 +321,12 @@ test('the other hosts serve while the only manager is cut off, and its database 
     await untilReplacedAt(one);
   });
   // The manager took the other hosts for dead, so Swarm restarts their balancers and port holders when it returns.
-  const isAtRestart = ({ sentAt }: RequestRecord) => sentAt > restoredAt - 2_000 && sentAt < restoredAt + 30_000;
-  expectOnlyInFlight(harmed.filter((request) => !isAtRestart(request)), cutAt);
+  const isAtRestart = ({ sentAt }: RequestRecord) =>
+    sentAt > restoredAt - 2_000 && sentAt < restoredAt + 30_000;
+  expectOnlyInFlight(
+    harmed.filter((request) => !isAtRestart(request)),
+    cutAt,
+  );
 });
 
 test('with three managers, the first is cut off and returns at the cost of its requests in flight', async () => {

@@ -36,7 +36,10 @@ export class LoadGenerator {
   readonly #container: TestContainer;
 
   static async start({ stage, network }: Cluster): Promise<LoadGenerator> {
-    const image = await stage.image('load', withPackages(['wrk', 'nghttp2-client', 'apache2-utils', 'openssl', 'curl']));
+    const image = await stage.image(
+      'load',
+      withPackages(['wrk', 'nghttp2-client', 'apache2-utils', 'openssl', 'curl']),
+    );
     const files = { '/report.lua': REPORT };
     return new LoadGenerator(await stage.run({ image, cmd: ['sleep', 'infinity'], files, network }));
   }
