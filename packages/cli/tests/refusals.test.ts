@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { Stage } from '@rollcall/testkit';
@@ -161,5 +162,13 @@ it('completes commands and their options', async () => {
   expect(await complete('scale', '--')).toEqual(
     expect.arrayContaining(['--ready-limit', '--cluster', '--help']),
   );
-  expect((await run('completion')).stdout).toContain('complete -o');
+});
+
+it('the completion script works in bash, even if the login shell is zsh', async () => {
+  vi.stubEnv('SHELL', '/bin/zsh');
+  expect((await run('completion')).stdout).toContain('compdef _rollcall rollcall');
+  const script = `rollcall() { "$0" packages/cli/bin/rollcall.js "$@"; }
+    ${(await run('completion', 'bash')).stdout}
+    COMP_WORDS=(rollcall rol) COMP_CWORD=1; _rollcall; echo "$COMPREPLY"`;
+  expect(execFileSync('bash', ['-c', script, process.execPath], { encoding: 'utf8' })).toBe('rollback\n');
 });
