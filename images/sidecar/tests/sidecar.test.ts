@@ -82,17 +82,6 @@ describe('a sidecar', () => {
     await untilServing('s1', 'shop');
   });
 
-  it("exits when the app's container ends, logs the reason, and can be restarted after it", async () => {
-    await app.kill();
-    await app.waitForExit();
-    await sidecar.waitForExit();
-    expect(await sidecar.logs()).toContain("the app's container has stopped");
-    await untilServing('s1');
-    await app.start();
-    await sidecar.start();
-    await untilServing('s1', 'shop');
-  });
-
   it('drains when it is stopped, and no request is lost', async () => {
     const slow = text(await until('a slow answer of the app', slowAnswer)).catch(String);
     const outcomes: string[] = [];
@@ -116,5 +105,19 @@ describe('a sidecar', () => {
     expect(await slow).toHaveLength(30_000);
     expect(await sidecar.logs()).toContain('no more requests are in flight');
     await untilServing('s1');
+  });
+
+  it("exits when the app's container ends, logs the reason, and can be restarted after it", async () => {
+    // Without a network, its drain lasts until the timeout.
+    sidecar = await start({ ROLLCALL_NODE: 'shop', ROLLCALL_PORT: '80', ROLLCALL_DRAIN_SECONDS: '2' });
+    await untilServing('s1', 'shop');
+    await app.kill();
+    await app.waitForExit();
+    await sidecar.waitForExit();
+    expect(await sidecar.logs()).toContain("the app's container has stopped");
+    await untilServing('s1');
+    await app.start();
+    await sidecar.start();
+    await untilServing('s1', 'shop');
   });
 });

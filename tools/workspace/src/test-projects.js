@@ -9,19 +9,12 @@ import { dependenciesIn, lineage } from './lineage.js';
 const GROUPS = {
   /** These only compute. */
   unit: { maxWorkers: 2, sequence: { groupOrder: 0 } },
-  /** Each of these keeps more than one core busy. */
-  hosts: { maxWorkers: 2, sequence: { groupOrder: 1 } },
   /** These often wait for gossip, health checks and downloads. */
-  engine: { maxWorkers: 4, sequence: { groupOrder: 2 } },
+  engine: { maxWorkers: 3, sequence: { groupOrder: 1 } },
 };
 
-/** The tests that run whole clusters on engines in containers. */
-const HOSTS = [
-  'tools/distribution/tests/{containerd-store,django-example,install,stack,swarm-deploy}.test.ts',
-];
-
 /**
- * The projects of vitest: `unit` needs no build, `hosts` and `engine` need the images, and each image has its own. An
+ * The projects of vitest: `unit` needs no build, `engine` needs the images, and each image has its own. An
  * image also runs the contract tests of its ancestors, which get the image under test and the files with its promises.
  * `long` takes too long for CI, and runs only on request.
  *
@@ -37,10 +30,9 @@ export function testProjects(workspace) {
       include: ['{packages,tools}/*/src/**/*.test.ts'],
       setupFiles: join(workspace, 'tools/workspace/src/fresh-modules.js'),
     }),
-    project('hosts', 'hosts', { include: HOSTS }),
-    project('engine', 'engine', { include: ['{packages,tools}/*/tests/**/*.test.ts'], exclude: HOSTS }),
+    project('engine', 'engine', { include: ['{packages,tools}/*/tests/**/*.test.ts'] }),
     ...(process.argv.includes('--project=long')
-      ? [project('long', 'hosts', { include: ['tools/*/tests/*.long.ts'] })]
+      ? [project('long', 'engine', { include: ['tools/*/tests/*.long.ts'] })]
       : []),
     ...images.map((name) => {
       const family = lineage(`images/${name}`, dependenciesIn(workspace));
