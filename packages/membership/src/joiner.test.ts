@@ -137,6 +137,24 @@ test('a node with other members tries the seeds that are not members every 30 s'
   expect(joined).toEqual([3, 2, 3, 3].map(at));
 });
 
+test('a balancer checks the seeds every second while it knows only other balancers', async () => {
+  const withRole = (host: number, role: string) => ({ ...member(host), Tags: { role } });
+  const resolveSeeds = vi.fn(async () => []);
+  const { members } = create([withRole(1, 'balancer'), withRole(2, 'balancer')], { resolveSeeds });
+  const checksIn10s = async () => {
+    joiner.observe(members);
+    resolveSeeds.mockClear();
+    await vi.advanceTimersByTimeAsync(10_000);
+    return resolveSeeds.mock.calls.length;
+  };
+  await joiner.attempt();
+  expect(await checksIn10s()).toBeGreaterThanOrEqual(10);
+  members.push(withRole(3, 'backend'));
+  expect(await checksIn10s()).toBe(1);
+  members.pop();
+  expect(await checksIn10s()).toBeGreaterThanOrEqual(10);
+});
+
 test('some time after it joined, a node joins one of the members a second time', async () => {
   const { joined } = create([member(1), member(2), member(3, 'leaving')]);
   await vi.advanceTimersByTimeAsync(1_999);

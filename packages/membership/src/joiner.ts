@@ -5,6 +5,7 @@ import type { KeyMismatch } from './key-mismatch.ts';
 import type { Log } from './log.ts';
 import { OneAtATime } from './one-at-a-time.ts';
 import type { IsReachable } from './reachable.ts';
+import { BACKEND } from './tags.ts';
 import type { MemberRecord } from './wire.ts';
 
 /** So that an address that does not answer does not delay the others. */
@@ -40,7 +41,8 @@ export interface JoinerOptions {
 /**
  * Joins the node to the cluster, and again whenever no other member is alive: by the last known addresses and those of
  * the seeds, until one answers. Every 30 s it checks that each seed is a member, so that two parts of a cluster that
- * never met, or lost each other for good, become one.
+ * never met, or lost each other for good, become one. A balancer that knows no backend checks every second, because
+ * after a partition, Docker's DNS may at first lead it only to other new balancers.
  *
  * It joins twice. Serf 0.10 gives a leave a later time whenever two agents exchange it (`MergeRemoteState`). An agent
  * that arrives while this node comes back may therefore take the first join for older than the leave, and would show
@@ -55,6 +57,7 @@ export class Joiner {
   /** The addresses of all members that are alive or leaving, the node's own included. */
   #present: ReadonlySet<string> = new Set();
   #alone = true;
+  #lacksBackends = false;
   /** When to log that the node is alone, by `performance.now()`. */
   #reportAloneAt = performance.now() + ALONE_REPORTED_MS;
   /** Why a join of the last attempt failed, if one did. */
@@ -80,6 +83,11 @@ export class Joiner {
     const alone = others.length === 0;
     this.#present = new Set(addressesOf(present));
     if (!alone) this.#known = addressesOf(others);
+    const lacksBackends =
+      present.some(({ Name, Tags }) => Name === node && Tags['role'] === 'balancer') &&
+      !others.some(({ Status, Tags }) => Status === 'alive' && Tags['role'] === BACKEND);
+    if (lacksBackends && !this.#lacksBackends && !this.#alone) this.#schedule(MAX_RETRY_MS);
+    this.#lacksBackends = lacksBackends;
     if (alone === this.#alone) return;
     this.#alone = alone;
     this.#backoff.reset();
@@ -122,7 +130,7 @@ export class Joiner {
     const [mismatch] = this.#mismatches.values();
     this.#setProblem(this.#alone ? mismatch?.problem : undefined);
     if (this.#alone && performance.now() >= this.#reportAloneAt) this.#reportAlone(addresses);
-    this.#schedule(this.#alone ? this.#backoff.next() : SEEDS_CHECK_MS);
+    this.#schedule(this.#alone || this.#lacksBackends ? this.#backoff.next() : SEEDS_CHECK_MS);
   }
 
   #forgetMismatchesExcept(addresses: readonly string[]): void {
