@@ -320,9 +320,10 @@ test('the other hosts serve while the only manager is cut off, and its database 
     for (const machine of [two, three]) await untilHostIs('down', one, machine);
     await untilReplacedAt(one);
   });
-  // The manager took the other hosts for dead, so Swarm restarts their balancers and port holders when it returns.
+  // The manager took the other hosts for dead, so Swarm stops their tasks when it returns. The overlay network may take
+  // another half minute to reach the replacements.
   const isAtRestart = ({ sentAt }: RequestRecord) =>
-    sentAt > restoredAt - 2_000 && sentAt < restoredAt + 30_000;
+    sentAt > restoredAt - 2_000 && sentAt < restoredAt + 60_000;
   expectOnlyInFlight(
     harmed.filter((request) => !isAtRestart(request)),
     cutAt,
