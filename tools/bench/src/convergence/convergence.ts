@@ -6,7 +6,7 @@ import { type Findings, type Goal, goalWithReason, type Part } from '../result.t
 
 const WAYS = [rollcall, naive];
 const LOAD = { rate: 200, mix: { get: 2, 'get-fresh': 1 }, settleMs: 2_500 };
-const FULL = [2, 20, 60].map((nodes) => ({ ...LOAD, nodes, rounds: 3 }));
+const FULL = [2, 20, 60].map((nodes) => ({ ...LOAD, nodes, rounds: 2 }));
 const QUICK = [{ ...LOAD, nodes: 1, rounds: 1, rate: 30, settleMs: 1_000 }];
 
 interface Found {

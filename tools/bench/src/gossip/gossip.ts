@@ -1,3 +1,4 @@
+import { availableParallelism } from 'node:os';
 import { middleAndTail, rounded } from '@rollcall/churn';
 import { Attempts } from '../attempts.ts';
 import { type Findings, goalWithReason, type Part } from '../result.ts';
@@ -8,6 +9,8 @@ const FULL = { sizes: [25, 50, 100, 200, 400], step: { restSeconds: 15, seconds:
 const QUICK = { sizes: [3], step: { restSeconds: 1, seconds: 1, lanes: 1 } };
 /** Of processor and memory at rest: what is left to the changes, and to whatever else the machine does. */
 const SHARE_MAX = 0.6;
+/** With twice as many, the agents that start together starve each other, and the cluster does not converge. */
+const AGENTS_PER_CORE = 50;
 
 /** One cluster with as many members as the machine carries. */
 export const gossip: Part = {
@@ -26,7 +29,7 @@ export const gossip: Part = {
         const growth = agents / (last?.agents ?? agents);
         // Each agent tracks all others, so the CPU time grows with the square of their number.
         const shareThen = last ? Math.max(last.machine.cpu * growth ** 2, last.machine.memory * growth) : 0;
-        if (shareThen > SHARE_MAX && !quick) {
+        if ((shareThen > SHARE_MAX || agents > AGENTS_PER_CORE * availableParallelism()) && !quick) {
           log(`${agents} agents would overload this machine`);
           break;
         }
