@@ -157,12 +157,13 @@ export class SwarmApi {
   }
 }
 
-function asHost({ ID, Spec, Description, Status }: Node, cluster: string): SwarmHost {
+function asHost({ ID, Spec, Description, Status, ManagerStatus }: Node, cluster: string): SwarmHost {
   const { Labels = {}, Availability } = Spec;
   return {
     id: ID,
     name: Description?.Hostname ?? ID,
-    address: Status.Addr ?? '',
+    // After an election, the leader's Status.Addr is 0.0.0.0: https://github.com/moby/moby/issues/35437
+    address: ManagerStatus?.Addr.replace(/^\[|]?:\d+$/g, '') ?? Status.Addr ?? '',
     engineVersion: Description?.Engine?.EngineVersion ?? '',
     architecture: Description?.Platform?.Architecture ?? '',
     state: Status.State !== 'ready' ? 'down' : Availability === 'active' ? 'ready' : 'unavailable',

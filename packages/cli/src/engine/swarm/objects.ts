@@ -85,4 +85,5 @@ export interface Node {
     readonly Engine?: { readonly EngineVersion?: string };
   };
   readonly Status: { readonly State: string; readonly Addr?: string };
+  readonly ManagerStatus?: { readonly Addr: string };
 }
