@@ -47,7 +47,7 @@ describe('the ports for operators', () => {
 describe('a change by hand is corrected', () => {
   /** Name, address, states, weight and port of each server. */
   const servers = async () =>
-    (await ha.runtime('show servers state web')).split('\n').map((line) => {
+    (await ha.runtime('show servers state web')).match(/^\d+ web .*/gm)?.map((line) => {
       const cells = line.split(' ');
       return [...cells.slice(3, 8), cells[18]].join(' ');
     });
@@ -65,10 +65,11 @@ describe('a change by hand is corrected', () => {
     ['a server was deleted', 'set server web/s1 state maint; @1 del server web/s1'],
     ['a server was added', 'add server web/unknown 127.0.0.1:1 weight 100; @1 enable server web/unknown'],
   ])('%s', async (_, command) => {
-    const before = { servers: await servers(), corrections: await corrections() };
+    const before = await corrections();
+    const expected = [`s1 ${s1.node.container.address} 2 0 1 3000`];
     await ha.runtime(command);
-    await until('a correction in the log', corrections, { accept: (now) => now > before.corrections });
-    await until('HAProxy as before', servers, { accept: (now) => isDeepStrictEqual(now, before.servers) });
+    await until('a correction in the log', corrections, { accept: (now) => now > before });
+    await until('HAProxy as before', servers, { accept: (now) => isDeepStrictEqual(now, expected) });
     await untilServing(ha, 's1 UP');
   });
 
