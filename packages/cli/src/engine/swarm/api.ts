@@ -1,5 +1,6 @@
 import type { Readable } from 'node:stream';
 import { type Docker, findCredentials, statusOf } from '@rollcall/docker';
+import { parseEndpoint } from '@rollcall/membership';
 import { CliError } from '../../model/errors.ts';
 import { CLUSTER_LABEL } from '../../model/labels.ts';
 import {
@@ -34,6 +35,7 @@ interface Call {
 /** Swarm rejects a write if the object has changed since it was read, which its own updater does all the time. */
 const CONFLICT = /update out of sequence/;
 const CONFLICTS_MAX = 10;
+const MANAGER_PORT = 2377;
 
 /** The Swarm endpoints of a manager, for one cluster. The methods throw as those of `Engine` do. */
 export class SwarmApi {
@@ -162,8 +164,8 @@ function asHost({ ID, Spec, Description, Status, ManagerStatus }: Node, cluster:
   return {
     id: ID,
     name: Description?.Hostname ?? ID,
-    // After an election, the leader's Status.Addr is 0.0.0.0: https://github.com/moby/moby/issues/35437
-    address: ManagerStatus?.Addr.replace(/^\[|]?:\d+$/g, '') ?? Status.Addr ?? '',
+    // After an election, the leader's Status.Addr can be 0.0.0.0: https://github.com/moby/moby/issues/35437
+    address: parseEndpoint(ManagerStatus?.Addr ?? '', MANAGER_PORT)?.host ?? Status.Addr ?? '',
     engineVersion: Description?.Engine?.EngineVersion ?? '',
     architecture: Description?.Platform?.Architecture ?? '',
     state: Status.State !== 'ready' ? 'down' : Availability === 'active' ? 'ready' : 'unavailable',
