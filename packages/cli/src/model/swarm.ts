@@ -37,6 +37,7 @@ export interface SwarmHost {
   readonly architecture: string;
   /** `unavailable` means that it was paused or drained with `docker node update`. */
   readonly state: 'ready' | 'down' | 'unavailable';
+  readonly role: 'manager' | 'worker';
   /** A deploy has given it the cluster's images, so it runs a balancer. */
   readonly isMember: boolean;
   /** `rollcall drain --host` has moved its nodes away. */

@@ -1,4 +1,5 @@
 /** Creates, cleans up and removes what a cluster has in its Swarm besides nodes. */
+import { managerProblem } from '../../cluster/swarm/managers.ts';
 import { versionProblems } from '../../cluster/swarm/versions.ts';
 import { certificatesVolume } from '../../engine/create-options.ts';
 import { SETTINGS_KEY } from '../../engine/swarm/swarm-engine.ts';
@@ -54,6 +55,8 @@ export async function configureSwarm(
     for (const problem of versionProblems(host, settings.encrypted === true))
       progress.warn(`${host.name}: ${problem}.`);
   }
+  const tooFewManagers = managerProblem(hosts);
+  if (tooFewManagers) progress.warn(tooFewManagers);
   const names = hosts.map((host) => host.name.toLowerCase());
   for (const key of Object.keys(settings.hosts ?? {}).filter((each) => !names.includes(each.toLowerCase())))
     progress.warn(

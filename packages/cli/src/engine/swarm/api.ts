@@ -169,6 +169,7 @@ function asHost({ ID, Spec, Description, Status, ManagerStatus }: Node, cluster:
     engineVersion: Description?.Engine?.EngineVersion ?? '',
     architecture: Description?.Platform?.Architecture ?? '',
     state: Status.State !== 'ready' ? 'down' : Availability === 'active' ? 'ready' : 'unavailable',
+    role: ManagerStatus ? 'manager' : 'worker',
     isMember: memberLabel(cluster) in Labels,
     isDrained: drainedLabel(cluster) in Labels,
   };
