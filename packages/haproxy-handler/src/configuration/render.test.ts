@@ -72,7 +72,7 @@ describe('the built-in template', () => {
   });
   it('repeats only requests that are safe to repeat', () => {
     expect(lines(renderConfiguration(builtIn, values()))).toContain(
-      'http-request disable-l7-retry unless { method GET HEAD OPTIONS TRACE PUT DELETE }',
+      'acl idempotent method GET HEAD OPTIONS TRACE PUT DELETE\n  http-request disable-l7-retry unless idempotent',
     );
   });
 });
