@@ -11,6 +11,8 @@ const GROUPS = {
   unit: { maxWorkers: 2, sequence: { groupOrder: 0 } },
   /** These often wait for gossip, health checks and downloads. */
   engine: { maxWorkers: 3, sequence: { groupOrder: 1 } },
+  /** Each of these needs the machine to itself. */
+  long: { maxWorkers: 1, sequence: { groupOrder: 2 } },
 };
 
 /**
@@ -32,7 +34,7 @@ export function testProjects(workspace) {
     }),
     project('engine', 'engine', { include: ['{packages,tools}/*/tests/**/*.test.ts'] }),
     ...(process.argv.includes('--project=long')
-      ? [project('long', 'engine', { include: ['tools/*/tests/*.long.ts'] })]
+      ? [project('long', 'long', { include: ['{images,tools}/*/tests/*.long.ts'] })]
       : []),
     ...images.map((name) => {
       const family = lineage(`images/${name}`, dependenciesIn(workspace));
