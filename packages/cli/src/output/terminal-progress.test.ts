@@ -10,7 +10,7 @@ function outputs(isTTY: boolean): { text: string[]; output: Output } {
 it('writes each action, and each wait once, into a log', () => {
   const { text, output } = outputs(false);
   const progress = new TerminalProgress(output);
-  for (const what of ['s1', 's1', 's2']) progress.waiting(what);
+  for (const what of ['s1', 's1', 's2', 's1', 's2']) progress.waiting(what);
   progress.done('s1', 'in rotation');
   progress.end();
   expect(text.map((line) => line.replace(/\d+\.\d s/, 'T s'))).toEqual([

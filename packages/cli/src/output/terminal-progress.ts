@@ -15,7 +15,8 @@ export function clearLine(output: Output): void {
 export class TerminalProgress implements Progress {
   readonly #output: Output;
   readonly #startedAt = performance.now();
-  #awaited = '';
+  /** Concurrent waits, such as transfers to several hosts, report in turns. */
+  readonly #awaited = new Set<string>();
 
   constructor(output: Output) {
     this.#output = output;
@@ -46,14 +47,14 @@ export class TerminalProgress implements Progress {
       const seconds = Math.floor((performance.now() - this.#startedAt) / 1000);
       const line = `  waiting for ${live} … ${seconds} s`;
       this.#output.write(`${CLEAR_LINE}${line.slice(0, (this.#output.columns || 80) - 1)}`);
-    } else if (what !== this.#awaited) {
+    } else if (!this.#awaited.has(what)) {
       this.#output.write(`  waiting for ${what}\n`);
     }
-    this.#awaited = what;
+    this.#awaited.add(what);
   }
 
   end(): void {
-    if (this.#awaited !== '') clearLine(this.#output);
-    this.#awaited = '';
+    if (this.#awaited.size > 0) clearLine(this.#output);
+    this.#awaited.clear();
   }
 }
