@@ -25,5 +25,5 @@ export async function linkProblem(
     );
   }
   const ports = `UDP 4789, TCP and UDP 7946${isEncrypted ? ', or IP protocol 50, or a kernel lacks ESP' : ''}`;
-  return `the overlay network does not reach it. Unless it has just gone down, a firewall between the hosts blocks ${ports}`;
+  return `the overlay network does not reach it. Unless it is overloaded or has just gone down, a firewall between the hosts blocks ${ports}`;
 }

@@ -14,6 +14,7 @@ import {
 } from '../../engine/swarm/tasks.ts';
 import { CliError } from '../../model/errors.ts';
 import { clusterContainers } from '../../model/labels.ts';
+import { CheckPace } from '../readiness/check-pace.ts';
 import { logExcerpt } from '../readiness/log-excerpt.ts';
 import type { SwarmContext } from './context.ts';
 import { convergenceOf } from './convergence.ts';
@@ -40,7 +41,9 @@ export async function untilConverged(
   const known = new Set(before.tasks.filter((task) => stateOf(task) === 'exited').map(({ ID }) => ID));
   const stopMs = stopTimeoutMs(specs);
   let last = { summary: '', at: performance.now() };
+  const pace = new CheckPace();
   for (;;) {
+    const startedAt = performance.now();
     const state = await engine.state();
     const all = specs.map((spec) => ({ spec, ...convergenceOf(spec, state) }));
     const failed = all.flatMap((each) => each.failed).find(({ ID }) => !known.has(ID));
@@ -68,7 +71,7 @@ export async function untilConverged(
       });
     }
     progress.waiting(`Swarm to update ${names}`);
-    await sleep(POLL_MS, undefined, { signal });
+    await sleep(pace.pauseMs(performance.now() - startedAt), undefined, { signal });
   }
 }
 
