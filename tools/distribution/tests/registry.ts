@@ -11,6 +11,14 @@ export const LOGIN = { username: 'deploy', password: 'pä:ss?>~' } as const;
 const HTPASSWD = 'deploy:$2b$04$abcdefghijklmnopqrstuu.Yu5KgzFTJgMDDBN5ar6PGGpcm7DoQm';
 const AUTH = 'auth: { htpasswd: { realm: test, path: /htpasswd } }\n';
 
+/** The command and the files of a container with Debian's docker-registry, which stores its images in /registry. */
+export function registryOptions({ requiresLogin = false }) {
+  return {
+    cmd: ['docker-registry', 'serve', '/registry.yml'],
+    files: { '/registry.yml': CONFIGURATION + (requiresLogin ? AUTH : ''), '/htpasswd': HTPASSWD },
+  };
+}
+
 /**
  * Starts Debian's docker-registry.
  *
@@ -19,8 +27,7 @@ const AUTH = 'auth: { htpasswd: { realm: test, path: /htpasswd } }\n';
 export async function startRegistry(stage: Stage, { requiresLogin = false } = {}): Promise<string> {
   const container = await stage.run({
     image: await stage.image('registry', withPackages(['docker-registry'])),
-    cmd: ['docker-registry', 'serve', '/registry.yml'],
-    files: { '/registry.yml': CONFIGURATION + (requiresLogin ? AUTH : ''), '/htpasswd': HTPASSWD },
+    ...registryOptions({ requiresLogin }),
     ports: [PORT],
   });
   const registry = `127.0.0.1:${container.port(PORT)}`;

@@ -1,4 +1,4 @@
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFile, symlink, writeFile } from 'node:fs/promises';
 import { get } from 'node:https';
 import { delimiter, dirname, join } from 'node:path';
 import type { TLSSocket } from 'node:tls';
@@ -7,6 +7,7 @@ import { outerEnvironment, request, type Stage, until } from '@rollcall/testkit'
 import { expect } from 'vitest';
 import { dockerCommand, dockerTool } from './docker-tool.ts';
 import { randomLetters } from './named.ts';
+import { LOGIN } from './registry.ts';
 import type { Machine, SwarmMachines } from './swarm-machines.ts';
 import { SwarmOverview } from './swarm-overview.ts';
 import { Terminal } from './terminal.ts';
@@ -65,8 +66,10 @@ export class SwarmApp {
 
   static async open(stage: Stage, machines: SwarmMachines): Promise<SwarmApp> {
     const name = `swarm${randomLetters()}`;
+    const dockerConfig = await stage.folder();
+    await symlink(dirname(await dockerTool('docker-compose')), join(dockerConfig, 'cli-plugins'));
     const terminal = await Terminal.withCli(await stage.folder(), {
-      DOCKER_CONFIG: dirname(dirname(await dockerTool('docker-compose'))),
+      DOCKER_CONFIG: dockerConfig,
       COMPOSE_PROJECT_NAME: name,
       PATH: [machines.bin, outerEnvironment()['PATH'], dirname(await dockerCommand())].join(delimiter),
     });
@@ -111,6 +114,12 @@ export class SwarmApp {
   /** Makes a machine's engine the terminal's local one. */
   async logInTo({ socket }: Machine): Promise<void> {
     await this.#terminal.run(`eval export DOCKER_HOST=unix://${socket}`);
+  }
+
+  /** Runs `docker login` for a registry that only this machine reaches. The login is stored for the terminal alone. */
+  async logInToRegistry(registry: string, { socket }: Machine): Promise<void> {
+    const login = `login --username ${LOGIN.username} --password-stdin ${registry}`;
+    await this.#terminal.run(`printf %s '${LOGIN.password}' | docker --host unix://${socket} ${login}`);
   }
 
   /** @returns stdout and stderr of a `rollcall` command, followed by the exit code */

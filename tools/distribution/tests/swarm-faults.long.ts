@@ -6,6 +6,7 @@ import { AcmeServer, request, Stage, until } from '@rollcall/testkit';
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { randomLetters, removeNamed } from './named.ts';
 import { hostImage } from './nested-engine.ts';
+import { registryOptions } from './registry.ts';
 import { certificateAt, FAILING_COMMAND, requestsDuring, respondingAt, SwarmApp } from './swarm-app.ts';
 import { joinSwarm, type Machine, SwarmMachines, untilHostIs, untilManagers } from './swarm-machines.ts';
 
@@ -103,10 +104,11 @@ async function rebuild(image: string): Promise<void> {
   await one.docker('build', '--quiet', '--tag', image, '/context');
 }
 
-async function withThreeCutOff(action: () => Promise<void>): Promise<void> {
-  const peers = await Promise.all([one.address(), two.address()]);
-  await three.dropping(['--source', peers.join()], action);
-  await untilHostIs('ready', one, three);
+async function whileCutOff(machine: Machine, action: () => Promise<void>): Promise<void> {
+  const others = machines.all.filter((each) => each !== machine);
+  const addresses = await Promise.all(others.map((each) => each.address()));
+  await machine.dropping(['--source', addresses.join()], action);
+  for (const each of machines.all) await untilHostIs('ready', one, each);
 }
 
 /** Cuts off the first host while the others are under load, and expects its database to keep running only there. */
@@ -116,17 +118,15 @@ async function cutOffDatabaseHost(untilSwarmReacts: () => Promise<void>) {
     Promise.all(machines.all.map((each) => each.docker('ps', '--quiet', '--filter', filter)));
   const before = await databases();
   expect(before).toEqual([expect.stringMatching(/^\w+$/), '', '']);
-  const peers = await Promise.all([two.address(), three.address()]);
   await untilCalm();
   const times = { cutAt: 0, restoredAt: 0 };
   const cut = async () => {
-    await one.dropping(['--source', peers.join()], async () => {
+    await whileCutOff(one, async () => {
       times.cutAt = Date.now();
       await untilSwarmReacts();
       expect(await databases()).toEqual(before);
       times.restoredAt = Date.now();
     });
-    for (const machine of machines.all) await untilHostIs('ready', one, machine);
     await untilAllServe();
   };
   const harmed = await harmedBy(cut, [two, three]);
@@ -178,7 +178,8 @@ test('a third host costs a join and a deploy', async () => {
     const logging = responding.then(() =>
       console.log(`first response after ${Math.round(performance.now() - startedAt)} ms`),
     );
-    await Promise.all([app.succeed('deploy'), logging]);
+    const [output] = await Promise.all([app.succeed('deploy'), logging]);
+    expect(output).toMatch(/only one manager.*docker node promote three two/s);
   };
   expect(await harmedBy(joinAndDeploy, [one, two])).toEqual([]);
   expect((await app.ps()).hostsOf('web')).toEqual(ALL);
@@ -272,7 +273,7 @@ test('a host that is cut off costs only its requests in flight, blocks no comman
   await untilCalm();
   let cutAt = 0;
   const cut = async () => {
-    await withThreeCutOff(async () => {
+    await whileCutOff(three, async () => {
       cutAt = Date.now();
       // The commands would keep the machine busy, which delays the balancers' verdict.
       await sleep(2_000);
@@ -380,7 +381,7 @@ test('every host serves the certificate of a CA that validates at only one of th
 });
 
 test("a host that has missed the balancers' image refuses clients until the next deploy", async () => {
-  await withThreeCutOff(async () => {
+  await whileCutOff(three, async () => {
     await rebuild('rollcall/haproxy');
     await untilHostIs('down', one, three);
     await untilReplacedAt(one);
@@ -392,22 +393,21 @@ test("a host that has missed the balancers' image refuses clients until the next
   await untilAllServe();
 });
 
-test('with a registry, a deploy needs no connection to the other hosts', async () => {
-  const registry =
-    'version: 0.1\nstorage: { filesystem: { rootdirectory: /registry } }\nhttp: { addr: ":5000" }\n';
+test('with a private registry, a deploy needs no connection to the other hosts', async () => {
   const [image, storage] = await Promise.all([hostImage(stage), stage.folder()]);
   // A registry needs no certificate on loopback, so each host gets a front for the same storage.
   const startRegistry = ({ engine }: Machine) =>
     stage.run({
       image,
-      cmd: ['docker-registry', 'serve', '/registry.yml'],
-      files: { '/registry.yml': registry },
+      ...registryOptions({ requiresLogin: true }),
       binds: [`${storage}:/registry`],
       network: `container:${engine.container.id}`,
     });
   await Promise.all([one, two].map(startRegistry));
   await app.configure({ registry: '127.0.0.1:5000/shop' });
   await app.set({ VERSION: '4' });
+  expect(await app.run('deploy')).toMatch(/no basic auth credentials.*docker login.*exit 1/s);
+  await app.logInToRegistry('127.0.0.1:5000', one);
   expect(await app.run('deploy')).toMatch(
     /the host three cannot get the image "127.0.0.1:5000\/shop@sha256:.*exit 1/s,
   );

@@ -113,7 +113,12 @@ export class ImageDelivery {
     const engine = this.#engine;
     this.#session.progress.waiting(`the push of ${name}`);
     try {
-      await engine.pushImage(name);
+      await engine.pushImage(name).catch((error: unknown) => {
+        if (!(error instanceof CliError && error.code === 'ENGINE_FAILED')) throw error;
+        const advice =
+          'Check that the manager can reach the registry, and run `docker login` on this machine.';
+        throw new CliError(error.code, error.message, { advice, cause: error });
+      });
       const { RepoDigests } = await engine.api.call<{ RepoDigests: string[] | null }>(
         `inspect ${name}`,
         `GET /images/${name}/json`,
