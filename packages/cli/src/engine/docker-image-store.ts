@@ -11,7 +11,7 @@ import type { DesiredContainer, Environment } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
 import { type LocalImage, variablesOf } from '../model/image-config.ts';
 import { keptName } from '../model/kept-name.ts';
-import { identityLabels, LOCK_LABEL } from '../model/labels.ts';
+import { identityLabels, isAuxiliary } from '../model/labels.ts';
 import { mountPath } from '../model/mounts.ts';
 import { callApi } from './call-api.ts';
 import { createOptions } from './create-options.ts';
@@ -265,7 +265,7 @@ export class DockerImageStore implements ImageStore {
     return await this.ask('inspect a container', this.docker.getContainer(id).inspect(), [404]);
   }
 
-  /** The newest container of an image, other than a lock, that has these labels. */
+  /** The newest container of an image, other than an auxiliary one, that has these labels. */
   async #containerOf(
     imageId: string,
     labels: Readonly<Record<string, string>> = {},
@@ -274,7 +274,7 @@ export class DockerImageStore implements ImageStore {
     const found = all.find(
       ({ ImageID, Labels }) =>
         ImageID === imageId &&
-        Labels?.[LOCK_LABEL] === undefined &&
+        !isAuxiliary(Labels ?? {}) &&
         Object.entries(labels).every(([name, value]) => Labels?.[name] === value),
     );
     return found && (await this.#container(found.Id));

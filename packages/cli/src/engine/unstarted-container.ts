@@ -1,6 +1,6 @@
 import type { Container, Docker } from '@rollcall/docker';
 import type Dockerode from 'dockerode';
-import { LOCK_LABEL } from '../model/labels.ts';
+import { TEMPORARY_LABEL } from '../model/labels.ts';
 
 /**
  * Provides a temporary container that is never started, because the Engine API reaches the files of an image or a
@@ -11,8 +11,7 @@ export async function withUnstartedContainer<T>(
   options: Dockerode.ContainerCreateOptions,
   use: (container: Container) => Promise<T>,
 ): Promise<T> {
-  // Like a lock, it does not hold back an update of its image, even if a killed command leaves it behind.
-  const Labels = { ...options.Labels, [LOCK_LABEL]: '' };
+  const Labels = { ...options.Labels, [TEMPORARY_LABEL]: 'true' };
   const container = await docker.createContainer({ ...options, Cmd: ['/absent'], Labels });
   try {
     return await use(container);

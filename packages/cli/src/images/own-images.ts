@@ -1,6 +1,6 @@
 import type { EngineContainer } from '../model/engine-container.ts';
 import type { LocalImage } from '../model/image-config.ts';
-import { CLUSTER_LABEL, LOCK_LABEL } from '../model/labels.ts';
+import { CLUSTER_LABEL, isAuxiliary } from '../model/labels.ts';
 
 export const TITLE = 'org.opencontainers.image.title';
 const VERSION = 'org.opencontainers.image.version';
@@ -24,7 +24,6 @@ export function versionOf(name: string, { config }: LocalImage): string | undefi
 /** Whether any cluster, or another container of the image, could be affected by a different version. */
 export function isInUse({ id }: LocalImage, containers: readonly EngineContainer[]): boolean {
   return containers.some(
-    ({ imageId, labels }) =>
-      labels[CLUSTER_LABEL] !== undefined || (imageId === id && labels[LOCK_LABEL] === undefined),
+    ({ imageId, labels }) => labels[CLUSTER_LABEL] !== undefined || (imageId === id && !isAuxiliary(labels)),
   );
 }

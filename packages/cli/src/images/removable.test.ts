@@ -33,7 +33,7 @@ it('finds the containers that keep an image, without the lock of this command', 
   const containers = [
     { name: 'rollcall-ha', imageId: 'haproxy', labels: {} },
     { name: 'rollcall.lock.rollcall', imageId: 'haproxy', labels: { 'rollcall.lock': '{}' } },
-    { name: 'leftover', imageId: 'haproxy', labels: { 'rollcall.lock': '' } },
+    { name: 'leftover', imageId: 'haproxy', labels: { 'rollcall.temporary': 'true' } },
     { name: 'other', imageId: 'shop', labels: {} },
   ] as unknown as EngineContainer[];
   expect(dependentContainers(ownNames(images), images, containers)).toEqual(['rollcall-ha', 'leftover']);

@@ -9,6 +9,8 @@ import { runSettingsEntries } from './run-settings.ts';
 export const CLUSTER_LABEL = 'rollcall.cluster';
 /** The label of a lock container. It identifies the holder, as JSON. */
 export const LOCK_LABEL = 'rollcall.lock';
+/** The label of a container that only gives access to files. A killed command may leave one behind. */
+export const TEMPORARY_LABEL = 'rollcall.temporary';
 const NODE_LABEL = 'rollcall.node';
 const ROLE_LABEL = 'rollcall.role';
 /** Backends only. */
@@ -56,6 +58,11 @@ const labels = v.object({
   [SLOT_LABEL]: v.exactOptional(v.string()),
   [PLACEHOLDER_LABEL]: v.exactOptional(v.string()),
 });
+
+/** Whether the CLI has created a container for its own use, in which case the version of its image does not matter. */
+export function isAuxiliary(all: Readonly<Record<string, string>>): boolean {
+  return LOCK_LABEL in all || TEMPORARY_LABEL in all;
+}
 
 /** The labels that all nodes of one service have in common, or all balancers. */
 export function identityLabels(
