@@ -7,9 +7,7 @@ import { GrowingCluster, type Step, type StepOptions } from './growing-cluster.t
 
 const FULL = { sizes: [25, 50, 100, 200, 400], step: { restSeconds: 15, seconds: 30, lanes: 4 } };
 const QUICK = { sizes: [3], step: { restSeconds: 1, seconds: 1, lanes: 1 } };
-/** Of processor and memory at rest: what is left to the changes, and to whatever else the machine does. */
-const SHARE_MAX = 0.6;
-/** With twice as many, the agents that start together starve each other, and the cluster does not converge. */
+/** With twice as many, a cluster on two cores did not converge. */
 const AGENTS_PER_CORE = 50;
 
 /** One cluster with as many members as the machine carries. */
@@ -25,11 +23,7 @@ export const gossip: Part = {
       const attempts = new Attempts(log);
       const steps: Step[] = [];
       for (const agents of sizes) {
-        const last = steps.at(-1);
-        const growth = agents / (last?.agents ?? agents);
-        // Each agent tracks all others, so the CPU time grows with the square of their number.
-        const shareThen = last ? Math.max(last.machine.cpu * growth ** 2, last.machine.memory * growth) : 0;
-        if ((shareThen > SHARE_MAX || agents > AGENTS_PER_CORE * availableParallelism()) && !quick) {
+        if (agents > AGENTS_PER_CORE * availableParallelism()) {
           log(`${agents} agents would overload this machine`);
           break;
         }
@@ -91,13 +85,13 @@ function findings(steps: readonly Step[], { lanes }: StepOptions): Findings {
           'under churn, MiB',
           'machine at rest, %',
         ],
-        rows: steps.map(({ agents, atRest, underChurn, machine }) => [
+        rows: steps.map(({ agents, atRest, underChurn, machineCpu }) => [
           agents,
           percent(atRest.cpuShare),
           percent(underChurn.cpuShare),
           rounded(atRest.memoryBytes / MIB),
           rounded(underChurn.memoryBytes / MIB),
-          percent(machine.cpu),
+          percent(machineCpu),
         ]),
         note: 'Container CPU covers HAProxy, Serf, the handler and s6, in percent of one core. Machine CPU includes all agents, in percent of all cores. "At rest" starts 3 s after the last agent joined, when a large cluster is still settling.',
       },

@@ -1,4 +1,4 @@
-import { cpus, freemem, totalmem } from 'node:os';
+import { cpus } from 'node:os';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Balancer, Cluster, TestkitError, until } from '@rollcall/testkit';
 import { type Usage, usageDuring } from '../usage.ts';
@@ -8,7 +8,7 @@ const AGENTS_PER_HOST = 50;
 const READ_EVERY_MS = 200;
 /** For many processes that start at once on few cores. */
 const GROW_LIMIT_MS = 300_000;
-/** After many have come. A large cluster still settles then, and a machine that it keeps busy is not given a larger one. */
+/** The pause after many joins. A large cluster takes longer to settle. */
 const SETTLE_MS = 3_000;
 /** Longer than it takes Serf to spread anything: what the balancer has not seen by then, it has missed. */
 const MISSED_AFTER_MS = 60_000;
@@ -35,8 +35,8 @@ export interface Step {
   readonly atRest: Usage;
   readonly underChurn: Usage;
   readonly changes: Changes;
-  /** The shares of the whole machine that are in use at rest, 0 to 1. */
-  readonly machine: { readonly cpu: number; readonly memory: number };
+  /** The share of all cores that is in use at rest, 0 to 1. */
+  readonly machineCpu: number;
 }
 
 /** How long the balancer took to follow each change, in ms. */
@@ -83,10 +83,7 @@ export class GrowingCluster {
     const before = processorMs();
     const atRest = await usageDuring(stage, container, () => pause(options.restSeconds * 1_000));
     const after = processorMs();
-    const machine = {
-      cpu: (after.busy - before.busy) / (after.all - before.all),
-      memory: 1 - freemem() / totalmem(),
-    };
+    const machineCpu = (after.busy - before.busy) / (after.all - before.all);
     const changes: Changes = { joinMs: [], leaveMs: [], missed: 0 };
     const underChurn = await usageDuring(stage, container, () => this.#churn(changes, options));
     const expected = this.#agents.sort().join();
@@ -94,7 +91,7 @@ export class GrowingCluster {
       accept: (servers) => servers.sort().join() === expected,
       everyMs: READ_EVERY_MS,
     });
-    return { agents, ...growth, atRest, underChurn, changes, machine };
+    return { agents, ...growth, atRest, underChurn, changes, machineCpu };
   }
 
   get #agents(): string[] {
