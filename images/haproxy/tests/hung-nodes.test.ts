@@ -1,3 +1,6 @@
+import { once } from 'node:events';
+import { request } from 'node:http';
+import { json } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
 import { AMPLE_TIME, type Balancer, Cluster, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -33,6 +36,21 @@ async function holdAtS2(outgoing: Outgoing) {
     await s1.release();
   }
 }
+
+it('a PUT whose body is too late for a retry is still forwarded', async () => {
+  const put = request(`${ha.url}/hold`, { method: 'PUT', headers: { 'content-length': 4 } });
+  const responding = once(put, 'response');
+  put.write('la');
+  const node = await until('the start of the request at a node', async () => {
+    for (const each of [s1, s2]) if ((await each.begun()) > 0) return each;
+    return undefined;
+  });
+  put.end('te');
+  await node.untilHeld(1);
+  await node.release();
+  const [response] = await responding;
+  expect(await json(response)).toEqual({ node: node.name, bytes: 4 });
+});
 
 it('a hung node leaves the rotation; idempotent requests that wait there move, and the others stay', async () => {
   const results = await postWhile(ha, async () => {

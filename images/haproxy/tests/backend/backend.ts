@@ -55,9 +55,13 @@ export class Backend {
     return this.#command('/idle');
   }
 
-  /** Waits until this many requests to `/hold` are open, completely received or not. */
+  /** How many requests to `/hold` are open, completely received or not. */
+  begun(): Promise<number> {
+    return this.#command('/begun');
+  }
+
   async untilBegun(count: number): Promise<void> {
-    await until(`${count} requests begun at ${this.name}`, () => this.#command<number>('/begun'), {
+    await until(`${count} requests begun at ${this.name}`, () => this.begun(), {
       accept: (begun) => begun === count,
     });
   }

@@ -8,6 +8,7 @@ local SECONDS_MIN = 2
 -- The longest wait that `hold-requests` allows. It stays below the inspect-delay of the TCP frontends.
 local HOLD_SECONDS_MAX = 55
 local POLL_MS = 50
+local BODY_SECONDS = 4
 
 local holds = Map.new(config.holds_file, Map._str)
 
@@ -55,6 +56,17 @@ function waiting.for_server(txn, backend)
   -- Skips the optional second hop, where the request would wait again. The one for max-body is a guard, so it stays.
   txn:unset_var('txn.compress')
   txn:unset_var('txn.retry')
+end
+
+-- Waits for the rest of a request's body. A slow client is then forwarded anyway, where HAProxy's wait-for-body would respond
+-- with 408. HAProxy calls the action again as soon as data arrives.
+function waiting.for_body(txn)
+  local now = core.now().sec
+  local since = txn:get_var('req.waiting_since') or now
+  if txn.sf:internal_htx_has_eom() == '1' or now - since >= BODY_SECONDS then return act.CONTINUE end
+  txn:set_var('req.waiting_since', since)
+  act.wake_time(1000)
+  return act.YIELD
 end
 
 return waiting
