@@ -16,6 +16,14 @@ export default defineConfig({
       name: 'templates-as-text',
       transform: (text, id) => (id.endsWith('.hbs') ? `export default ${JSON.stringify(text)};` : undefined),
     },
+    {
+      // `--reporter` would replace a configured reporter. This hook runs once for each project.
+      name: 'summary',
+      configureVitest: ({ vitest: { config } }) => {
+        if (!config.reporters.some((reporter) => reporter.constructor.name === Summary.name))
+          config.reporters.push(new Summary(path('.rollcall/test-summary')));
+      },
+    },
   ],
   test: {
     projects: testProjects(path('.')),
@@ -31,6 +39,6 @@ export default defineConfig({
     cache: false,
     // A message is to show what was there: the end of `npm test` tells no more than messages.
     chaiConfig: { truncateThreshold: 1000 },
-    reporters: ['default', new Summary(path('.rollcall/test-summary'))],
+    reporters: ['default'],
   },
 });
