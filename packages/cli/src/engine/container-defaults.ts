@@ -11,7 +11,7 @@ const WRITES = '/opt/rollcall/writes';
 export interface ContainerDefaults {
   readonly image: ImageConfig;
   readonly log: LogConfig;
-  /** The directories that the node's own processes write to. */
+  /** The directories that the node's own processes write to, if its root is read-only. */
   readonly writableDirectories: readonly string[];
 }
 
@@ -19,12 +19,20 @@ export interface ContainerDefaults {
  * Reads the defaults from a container that is never started, because the Engine API reveals neither the daemon's log
  * options nor an image's files in any other way.
  */
-export async function readContainerDefaults(docker: Docker, image: string): Promise<ContainerDefaults> {
+export async function readContainerDefaults(
+  docker: Docker,
+  image: string,
+  isReadOnly: boolean,
+): Promise<ContainerDefaults> {
   const { Config } = await docker.getImage(image).inspect();
   return await withUnstartedContainer(docker, { Image: image }, async (probe) => {
     const { HostConfig } = await probe.inspect();
     const log = HostConfig.LogConfig ?? { Type: '' };
-    return { image: Config, log, writableDirectories: await readWritableDirectories(probe) };
+    return {
+      image: Config,
+      log,
+      writableDirectories: isReadOnly ? await readWritableDirectories(probe) : [],
+    };
   });
 }
 

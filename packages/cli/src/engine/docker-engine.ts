@@ -44,7 +44,7 @@ export class DockerEngine extends DockerImageStore implements Engine {
   readonly variables: DockerVariables;
   readonly volumes = new DockerVolumeStore(this.docker, this.host, () => this.anyImage());
   readonly processes = new DockerProcesses(this.docker, this.host);
-  /** By image ID. */
+  /** By image ID, and by whether the root is read-only. */
   readonly #defaults = new Map<string, Promise<ContainerDefaults>>();
 
   constructor(docker: Docker, host: string, variables: DockerVariables = { DOCKER_HOST: host }) {
@@ -184,8 +184,10 @@ export class DockerEngine extends DockerImageStore implements Engine {
     { imageId, spec }: DesiredContainer,
     reference: string,
   ): Promise<ContainerDefaults> {
-    const reading = this.#defaults.get(imageId) ?? readContainerDefaults(this.docker, reference);
-    this.#defaults.set(imageId, reading);
+    const { readOnly = false } = spec;
+    const key = `${imageId} ${readOnly}`;
+    const reading = this.#defaults.get(key) ?? readContainerDefaults(this.docker, reference, readOnly);
+    this.#defaults.set(key, reading);
     return await this.ask(`create a container from the image ${spec.image}`, reading);
   }
 

@@ -230,6 +230,9 @@ export class DockerImageStore implements ImageStore {
 
   /** An image for a container that is never started. */
   protected async anyImage(): Promise<string> {
+    // Listing takes time for every image of the engine.
+    const usual = await this.imageId('rollcall/haproxy');
+    if (usual !== undefined) return usual;
     const images = await this.ask('list its images', this.docker.listImages());
     // The balancer's image is in use anyway, so this container does not block its removal.
     const isBalancer = (tag: string) => /(^|\/)rollcall\/haproxy:/.test(tag);
