@@ -1,6 +1,7 @@
 import { Agent as HttpAgent, request as httpRequest } from 'node:http';
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { createSecureContext } from 'node:tls';
 import { PAUSE_MS } from './cluster-under-test.ts';
 
 export interface Sender {
@@ -24,7 +25,7 @@ export async function postsDuring(
   const sending = senders.map(async (sender) => {
     const { url, host, ca, keepAlive = false } = sender;
     const agent = url.startsWith('https')
-      ? new HttpsAgent({ keepAlive, ca, servername: host })
+      ? new HttpsAgent({ keepAlive, secureContext: createSecureContext({ ca }), servername: host })
       : new HttpAgent({ keepAlive });
     const outcomes = new Set<string>();
     while (!isOver) {
