@@ -70,9 +70,12 @@ describe('the built-in template', () => {
       'quic4@:443 alpn h3',
     ]);
   });
-  it('repeats only requests that are safe to repeat', () => {
-    expect(lines(renderConfiguration(builtIn, values()))).toContain(
-      'acl idempotent method GET HEAD OPTIONS TRACE PUT DELETE\n  http-request disable-l7-retry unless idempotent',
+  it('retries only idempotent requests', () => {
+    expect(lines(renderConfiguration(builtIn, values()))).toEqual(
+      expect.arrayContaining([
+        'acl idempotent method GET HEAD OPTIONS TRACE PUT DELETE',
+        'http-request disable-l7-retry unless idempotent',
+      ]),
     );
   });
 });
