@@ -1,5 +1,4 @@
 import type { Readable } from 'node:stream';
-import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { extract, pack } from 'tar-stream';
 
@@ -57,7 +56,7 @@ export async function entriesOf(
       return;
     }
     // An error of the content is one of the whole archive, which the pipeline reports.
-    buffer(stream).then((content) => {
+    contentOf(stream).then((content) => {
       const link = linkname ? { target: linkname } : {};
       entries.push({ path: name, type: type ?? 'file', mode, ...link, content });
       next();
@@ -65,6 +64,13 @@ export async function entriesOf(
   });
   await pipeline(archive, unpack);
   return entries;
+}
+
+/** `buffer` of node:stream/consumers copies through a Blob, which is slow for the layers of an image. */
+async function contentOf(stream: AsyncIterable<Buffer>): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  for await (const chunk of stream) chunks.push(chunk);
+  return Buffer.concat(chunks);
 }
 
 /**
