@@ -1,6 +1,7 @@
 import { posix } from 'node:path';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { constants, createGzip } from 'node:zlib';
 import { type Docker, progressError } from '@rollcall/docker';
 import { extract, pack } from 'tar-stream';
 import type { InspectedContainer } from './image-content.ts';
@@ -61,7 +62,11 @@ export async function recoverImage(
 /** @returns the ID of an untagged image with these files */
 async function importFiles(docker: Docker, archive: Readable): Promise<string> {
   let id = '';
-  const problem = await progressError(docker, await docker.importImage(archive), (event) => {
+  // The containerd store would compress a plain archive itself, at a much slower level.
+  const compressed = createGzip({ level: constants.Z_BEST_SPEED });
+  // An error destroys the stream, which fails the request.
+  pipeline(archive, compressed).catch(() => undefined);
+  const problem = await progressError(docker, await docker.importImage(compressed), (event) => {
     id = (event as { status?: string }).status ?? id;
   });
   if (problem !== undefined) throw new Error(problem);
