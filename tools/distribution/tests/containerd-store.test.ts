@@ -115,7 +115,7 @@ describe('a cluster', () => {
     expect(await imageNames()).toContain('shop:node');
     for (const version of ['v3', 'v4', 'v5']) {
       await host.build(`shop:${version}`, app(version));
-      await host.rollcall('deploy', `shop:${version}`, ...QUICKLY);
+      await host.rollcall('deploy', `shop:${version}`, ...PATIENCE, '--watch', '0');
     }
     expect(await responses()).toEqual(['v5']);
     expect((await imageNames()).filter((name) => /^(shop|rollcall-node|<none>):/.test(name))).toEqual([
@@ -265,7 +265,7 @@ describe("with small substitutes for Rollcall's images", () => {
   it('saves and loads its images', async () => {
     const ids = () => host.docker('image', 'inspect', '--format', '{{.Id}}', ...OWN_IMAGES);
     const before = await ids();
-    const archive = join(await stage.folder(), 'images.tar');
+    const archive = join(await stage.folder(), 'images.tar.gz');
     await host.rollcall('images', 'save', archive);
     await host.docker('rmi', ...OWN_IMAGES);
     await host.rollcall('images', 'load', archive);

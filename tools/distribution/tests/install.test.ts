@@ -91,15 +91,15 @@ test(
 
 test('an uninstall leaves nothing on the engine and at home', async () => {
   await user.run('npm pack "$(npm root -g)/rollcall/dist"');
-  await user.run('rollcall images save images.tar.gz');
+  await user.run('rollcall images save images.tar');
   for (const line of last) await user.run(line);
   expect(await host.leftovers()).toEqual([]);
-  expect(await filesAtHome()).toEqual(['images.tar.gz', expect.stringMatching(/^rollcall-.*\.tgz$/)]);
+  expect(await filesAtHome()).toEqual(['images.tar', expect.stringMatching(/^rollcall-.*\.tgz$/)]);
 });
 
 test('installed from a file, it serves an app with images from a file', async () => {
   await installWith('./rollcall-*.tgz');
-  await user.run('rollcall images load images.tar.gz');
+  await user.run('rollcall images load images.tar');
   await serve('ROLLCALL_REGISTRY= ');
   expect(await user.run('npx --yes ./rollcall-*.tgz --version')).toMatch(/^\d+\.\d+\.\d+/);
 });

@@ -1,4 +1,5 @@
-import { request, type Stage, until, withPackages } from '@rollcall/testkit';
+import { request, type Stage, until } from '@rollcall/testkit';
+import { hostImage } from './nested-engine.ts';
 
 const PORT = 5000;
 const CONFIGURATION = `version: 0.1
@@ -26,7 +27,7 @@ export function registryOptions({ requiresLogin = false }) {
  */
 export async function startRegistry(stage: Stage, { requiresLogin = false } = {}): Promise<string> {
   const container = await stage.run({
-    image: await stage.image('registry', withPackages(['docker-registry'])),
+    image: await hostImage(stage),
     ...registryOptions({ requiresLogin }),
     ports: [PORT],
   });
