@@ -27,7 +27,7 @@ export default defineConfig({
   ],
   test: {
     projects: testProjects(path('.')),
-    globalSetup: path('tools/workspace/src/test-folder.js'),
+    globalSetup: path('tools/workspace/src/test-directory.js'),
     // Nx asks for colours, which processes that tests start would take for theirs.
     env: { FORCE_COLOR: '0' },
     // A limit for what hangs, not a measure: containers start and stop in these tests.

@@ -44,8 +44,8 @@ export class Containers {
     return { exitCode: await container.waitForExit(), output: await container.logs() };
   }
 
-  /** The folders that the image writes to. */
-  async writableFolders(): Promise<string[]> {
+  /** The directories that the image writes to. */
+  async writableDirectories(): Promise<string[]> {
     const { output } = await this.runToEnd({ cmd: ['sh', '-c', 'cat /opt/rollcall/writes/*'] });
     return output.trim().split('\n');
   }

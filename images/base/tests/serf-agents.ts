@@ -15,7 +15,7 @@ const SCANDIR = '/scan';
 const FIRST_RPC_PORT = 7373;
 const FIRST_GOSSIP_PORT = 7946;
 const RPC_AUTH = 'the tests only';
-// s6 starts it in the service's folder.
+// s6 starts it in the service's directory.
 const RUN = '#!/bin/sh\nexec 2>&1\nexec serf agent -config-file serf.json\n';
 
 export interface TestAgent {

@@ -138,7 +138,7 @@ describe('max-body', () => {
   });
 
   it('allows a git push within the limit, and rejects a larger one', async () => {
-    const cwd = await cluster.stage.folder();
+    const cwd = await cluster.stage.directory();
     const identity = ['-c', 'user.name=Test', '-c', 'user.email=test@example.com'];
     const git = (...args: string[]) => promisify(execFile)('git', [...identity, ...args], { cwd });
     const push = async (bytes: number) => {

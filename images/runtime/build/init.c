@@ -55,7 +55,7 @@ static void fail(const char *what) {
   exit(OS_ERROR);
 }
 
-static void make_folders(const char *path) {
+static void make_directories(const char *path) {
   char part[PATH_MAX];
   for (size_t end = 1; end < sizeof part && path[end - 1] != '\0'; end++) {
     if (path[end] != '/' && path[end] != '\0') continue;
@@ -65,13 +65,13 @@ static void make_folders(const char *path) {
 }
 
 /* Calls `visit` with each entry's path. */
-static void each_entry(const char *folder, void (*visit)(const char *path, const char *name)) {
-  DIR *entries = opendir(folder);
+static void each_entry(const char *directory, void (*visit)(const char *path, const char *name)) {
+  DIR *entries = opendir(directory);
   if (!entries) return;
   for (struct dirent *entry; (entry = readdir(entries));) {
     char path[PATH_MAX];
     if (!strcmp(entry->d_name, ".") || !strcmp(entry->d_name, "..")) continue;
-    snprintf(path, sizeof path, "%s/%s", folder, entry->d_name);
+    snprintf(path, sizeof path, "%s/%s", directory, entry->d_name);
     visit(path, entry->d_name);
   }
   closedir(entries);
@@ -96,7 +96,7 @@ static void read_places(const char *path, const char *name) {
 static void make_places(void) {
   each_entry(WRITES, read_places);
   for (int at = 0; at < place_count; at++) {
-    make_folders(places[at]);
+    make_directories(places[at]);
     if (access(places[at], W_OK) == 0) continue;
     say("%s is not writable by user %d.", places[at], (int)getuid());
     fputs("init: With a read-only root file system, start the container with:", stderr);
@@ -135,7 +135,7 @@ static void link_to_built(const char *path, const char *name) {
 static void make_scandir(void) {
   mkdir(RUN, 0700);
   each_entry(RUN, erase);
-  /* Fails where the folder came with the image, open to any user: what is secret in it has a mode of its own. */
+  /* Fails where the directory came with the image, open to any user: what is secret in it has a mode of its own. */
   chmod(RUN, 0700);
   link_to_built(BUILT_SCANDIR, "");
 }

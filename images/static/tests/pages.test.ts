@@ -101,7 +101,7 @@ it('refuses uploads', async () => {
   expect((await get('/')).text()).toContain('<h1>Hello from Rollcall</h1>');
 });
 
-it('serves changes in the folder', async () => {
+it('serves changes in the directory', async () => {
   const untilAnswered = (path: string, expected: string | number) =>
     until(`${path} to be ${expected}`, () => get(path), {
       accept: (answer) => [answer.status, answer.text()].includes(expected),

@@ -7,11 +7,14 @@ const variable = (name: `ROLLCALL_${string}`) =>
   parsed<string>({ name, about: '', fallback: '', allowed: '', parse: (text) => text });
 
 it('a type of backend has its own defaults, and adds its own variables', () => {
-  const { name, variables } = backendRole({ ...type, variables: { folder: variable('ROLLCALL_FOLDER') } });
+  const { name, variables } = backendRole({
+    ...type,
+    variables: { directory: variable('ROLLCALL_DIRECTORY') },
+  });
   expect(name).toBe('pages');
   expect(variables['port']?.fallback).toBe(8080);
   expect(variables['check']?.fallback).toEqual({ by: 'tcp' });
-  expect(Object.keys(variables)).toContain('folder');
+  expect(Object.keys(variables)).toContain('directory');
 });
 
 it.each<[string, Partial<BackendType>]>([

@@ -22,10 +22,10 @@ afterAll(async () => {
 
 /** Another Node than the runtime's. */
 async function node22(): Promise<Buffer> {
-  const folder = await stage.folder();
+  const directory = await stage.directory();
   const name = `node-linux-${process.arch}`;
-  await promisify(execFile)('npm', ['install', '--no-bin-links', '--prefix', folder, `${name}@22.24.0`]);
-  return await readFile(join(folder, 'node_modules', name, 'bin/node'));
+  await promisify(execFile)('npm', ['install', '--no-bin-links', '--prefix', directory, `${name}@22.24.0`]);
+  return await readFile(join(directory, 'node_modules', name, 'bin/node'));
 }
 
 /** Most of the toolchain's files are its own sources and tests. */

@@ -192,10 +192,10 @@ export async function appImage(
   name: string,
   more: Readonly<Record<string, Buffer>> = {},
 ): Promise<string> {
-  const folder = new URL(`apps/${name}/`, import.meta.url);
+  const directory = new URL(`apps/${name}/`, import.meta.url);
   const context = new Map(Object.entries(more).map(([file, content]) => [file, { content, mode: 0o755 }]));
-  for (const file of await readdir(folder)) {
-    context.set(file, { content: await readFile(new URL(file, folder)), mode: 0o644 });
+  for (const file of await readdir(directory)) {
+    context.set(file, { content: await readFile(new URL(file, directory)), mode: 0o644 });
   }
   const image = `${stage.id}-${name}`;
   stage.ownImage(image);

@@ -46,7 +46,7 @@ beforeAll(async () => {
   ];
   image = await stage.image('app', dockerfile.join('\n'));
   stage.ownImage(`${image}:node`);
-  secret = join(await stage.folder(), 'key');
+  secret = join(await stage.directory(), 'key');
   await writeFile(secret, 's3cret');
 });
 

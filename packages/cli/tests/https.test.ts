@@ -84,7 +84,7 @@ it('retiring the generated secret replaces it, the local CA and the certificate'
 });
 
 it('up --balancer-volume mounts custom certificates and pages, and later commands keep them', async () => {
-  const [certificates, pages] = [await stage.folder(), await stage.folder()];
+  const [certificates, pages] = [await stage.directory(), await stage.directory()];
   const file = join(certificates, 'shop.pem');
   await promisify(execFile)('openssl', [
     ...'req -x509 -nodes -days 30 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=custom'.split(' '),

@@ -66,7 +66,7 @@ beforeAll(async () => {
     COOKIE_SECURE: 'false',
     COOKIE_REFRESH: '1s',
   };
-  const file = join(await stage.folder(), '.env');
+  const file = join(await stage.directory(), '.env');
   await writeFile(
     file,
     Object.entries(variables)

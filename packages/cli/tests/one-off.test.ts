@@ -28,7 +28,7 @@ let cluster: ClusterUnderTest;
 beforeAll(async () => {
   stage = await Stage.open('one-off');
   cluster = await ClusterUnderTest.open(stage);
-  const directory = await stage.folder();
+  const directory = await stage.directory();
   await writeFile(join(directory, 'token'), 'hunter2');
   const image = await stage.image('app', DOCKERFILE);
   await cluster.up(

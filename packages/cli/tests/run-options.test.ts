@@ -25,13 +25,13 @@ const SECRET = Buffer.from([0xff, 0x00, 0x0a, 0x41]);
 /** The tests build on each other: each starts from the state that the previous one left. */
 let stage: Stage;
 let cluster: ClusterUnderTest;
-let folder: string;
+let directory: string;
 let networks: { readonly given: string; readonly byHand: string };
 
 beforeAll(async () => {
   stage = await Stage.open('run-options');
   cluster = await ClusterUnderTest.open(stage);
-  folder = await stage.folder();
+  directory = await stage.directory();
   networks = { given: await stage.network('given'), byHand: await stage.network('by-hand') };
   const files = {
     'app/server.js': SERVER,
@@ -39,10 +39,10 @@ beforeAll(async () => {
     key: SECRET,
     env: '\uFEFFA="1"\r\nB=1\r\n',
   };
-  await mkdir(join(folder, 'app'));
-  for (const [name, content] of Object.entries(files)) await writeFile(join(folder, name), content);
+  await mkdir(join(directory, 'app'));
+  for (const [name, content] of Object.entries(files)) await writeFile(join(directory, name), content);
   // The nodes' user is another one.
-  for (const path of [folder, join(folder, 'app')]) await chmod(path, 0o755);
+  for (const path of [directory, join(directory, 'app')]) await chmod(path, 0o755);
 });
 
 afterAll(async () => {
@@ -68,10 +68,10 @@ async function inspect(node: string) {
 }
 
 const options = () => [
-  ...['--env-file', join(folder, 'env'), '-e', 'B=2', '-e', 'ROLLCALL_COMMAND=node server.js'],
+  ...['--env-file', join(directory, 'env'), '-e', 'B=2', '-e', 'ROLLCALL_COMMAND=node server.js'],
   // A relative path, from where the command runs.
-  ...['-v', `./${relative(process.cwd(), join(folder, 'app'))}:/app:ro`, '-m', '512m', '--cpus', '1'],
-  ...['--network', networks.given, '-l', 'team=shop', '--secret', `id=key,src=${join(folder, 'key')}`],
+  ...['-v', `./${relative(process.cwd(), join(directory, 'app'))}:/app:ro`, '-m', '512m', '--cpus', '1'],
+  ...['--network', networks.given, '-l', 'team=shop', '--secret', `id=key,src=${join(directory, 'key')}`],
 ];
 
 it('a network that does not exist is refused before anything is changed', async () => {
@@ -87,7 +87,7 @@ it('an app is run as the options of docker run say, and finds its port, a home a
   expect(await inspect('s1')).toEqual({
     Memory: 512 * 1024 ** 2,
     NanoCpus: 1e9,
-    Binds: [`${join(folder, 'app')}:/app:ro`],
+    Binds: [`${join(directory, 'app')}:/app:ro`],
     team: 'shop',
     networks: [cluster.name, networks.given].sort(),
   });
@@ -134,7 +134,7 @@ it('a worker without a port is scaled, shown and drained, and finishes its job',
     '-e',
     'ROLLCALL_DRAIN_SECONDS=60',
   ];
-  const code = ['-v', `${join(folder, 'app')}:/app:ro`];
+  const code = ['-v', `${join(directory, 'app')}:/app:ro`];
   await cluster.succeed('up', '--service', 'jobs', '--nodes', '1', ...work, ...code);
   await cluster.succeed('scale', '2', '--service', 'jobs');
   // The balancer's status may be a little old.

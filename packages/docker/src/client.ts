@@ -4,7 +4,7 @@ import { Agent as TlsAgent } from 'node:https';
 import { join } from 'node:path';
 import Dockerode from 'dockerode';
 import { NoEngineError } from './errors.ts';
-import { type DockerVariables, dockerFolder } from './settings.ts';
+import { type DockerVariables, dockerDirectory } from './settings.ts';
 import { SshAgent } from './ssh/agent.ts';
 import { parseSshTarget } from './ssh/command.ts';
 
@@ -90,7 +90,7 @@ function tlsAgent(variables: DockerVariables, port: string): Agent | undefined {
   const { DOCKER_TLS_VERIFY, DOCKER_TLS, DOCKER_CERT_PATH } = variables;
   if (!DOCKER_TLS_VERIFY && !DOCKER_TLS && port !== TLS_PORT) return undefined;
   const read = (name: string) => {
-    const file = join(DOCKER_CERT_PATH || dockerFolder(), name);
+    const file = join(DOCKER_CERT_PATH || dockerDirectory(), name);
     return existsSync(file) ? readFileSync(file) : undefined;
   };
   return new TlsAgent({

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as v from 'valibot';
-import { dockerFolder } from './settings.ts';
+import { dockerDirectory } from './settings.ts';
 
 /** The Engine API's `X-Registry-Auth` header. */
 export type Credentials = { readonly serveraddress: string } & (
@@ -71,7 +71,7 @@ function lookUp<T>(entries: Readonly<Record<string, T>>, server: string): T | un
 }
 
 async function readConfig(): Promise<v.InferOutput<typeof configFile>> {
-  const file = join(dockerFolder(), 'config.json');
+  const file = join(dockerDirectory(), 'config.json');
   const content = await readFile(file, 'utf8').catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return '';
     throw new Error(`${file} cannot be read: ${error.code}`, { cause: error });

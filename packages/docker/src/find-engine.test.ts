@@ -10,9 +10,9 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 
 import { dockerAt } from './client.ts';
 import { accessAdvice, findEngine, usualHosts } from './find-engine.ts';
 
-let folder: string;
+let directory: string;
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'rollcall-docker-'));
+  directory = mkdtempSync(join(tmpdir(), 'rollcall-docker-'));
   for (const name of [
     'DOCKER_HOST',
     'DOCKER_CONTEXT',
@@ -22,10 +22,10 @@ beforeEach(() => {
   ]) {
     vi.stubEnv(name, undefined);
   }
-  vi.stubEnv('DOCKER_CONFIG', folder);
+  vi.stubEnv('DOCKER_CONFIG', directory);
 });
 afterEach(() => {
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
   vi.unstubAllEnvs();
 });
 
@@ -41,7 +41,7 @@ async function listen(server: Server, place: string | number): Promise<void> {
 
 /** An engine at a unix socket. @returns the socket */
 async function engineAtSocket(name = 'engine.sock'): Promise<string> {
-  const socket = join(folder, name);
+  const socket = join(directory, name);
   await listen(createServer(answer), socket);
   return socket;
 }
@@ -60,7 +60,7 @@ function makeContext(name: string, endpoint: object, certificates: Readonly<Reco
   });
   const metadata = JSON.stringify({ Name: name, Metadata: {}, Endpoints: { docker: endpoint } });
   for (const [path, text] of [...files, [join('meta', id, 'meta.json'), metadata] as const]) {
-    const file = join(folder, 'contexts', path);
+    const file = join(directory, 'contexts', path);
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(file, text);
   }
@@ -68,7 +68,7 @@ function makeContext(name: string, endpoint: object, certificates: Readonly<Reco
 
 /** Makes a key and a self-signed certificate for 127.0.0.1. @returns their files */
 function makeCertificate(name: string) {
-  const files = { key: join(folder, `${name}.key`), cert: join(folder, `${name}.cert`) };
+  const files = { key: join(directory, `${name}.key`), cert: join(directory, `${name}.cert`) };
   const kind = 'req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -days 2 -subj /CN=x';
   const address = ['-addext', 'subjectAltName=IP:127.0.0.1'];
   const options = [...kind.split(' '), ...address, '-keyout', files.key, '-out', files.cert];
@@ -79,7 +79,7 @@ function makeCertificate(name: string) {
 describe('DOCKER_HOST', () => {
   it('is used, and no other engine when it does not answer', async () => {
     const own = `unix://${await engineAtSocket()}`;
-    const host = `unix://${join(folder, 'absent.sock')}`;
+    const host = `unix://${join(directory, 'absent.sock')}`;
     vi.stubEnv('DOCKER_HOST', host);
     await expect(findEngine(own)).rejects.toMatchObject({
       code: 'HOST_UNREACHABLE',
@@ -133,7 +133,7 @@ describe("docker's context", () => {
     const [one, other, third] = hosts as [string, string, string];
     makeContext('one', { Host: one });
     makeContext('other', { Host: other });
-    writeFileSync(join(folder, 'config.json'), '{"currentContext":"one"}');
+    writeFileSync(join(directory, 'config.json'), '{"currentContext":"one"}');
     expect((await findEngine(third)).host).toBe(one);
     vi.stubEnv('DOCKER_CONTEXT', 'other');
     expect((await findEngine(third)).host).toBe(other);
@@ -205,7 +205,7 @@ describe('where no engine is named', () => {
   it.runIf(process.getuid?.() === 0)(
     'the error for a socket that refuses the user names the group to join',
     () => {
-      const socket = join(folder, 'engine.sock');
+      const socket = join(directory, 'engine.sock');
       writeFileSync(socket, '');
       chmodSync(socket, 0o660);
       expect(accessAdvice(socket)).toContain('Only root can use');
@@ -217,7 +217,7 @@ describe('where no engine is named', () => {
 });
 
 it('waits for a busy engine, instead of trying the next one', async () => {
-  const socket = join(folder, 'busy.sock');
+  const socket = join(directory, 'busy.sock');
   const slowly: RequestListener = (request, response) => void setTimeout(answer, 11_000, request, response);
   await listen(createServer(slowly), socket);
   expect(await findEngine(`unix://${socket}`)).toMatchObject({ host: `unix://${socket}` });

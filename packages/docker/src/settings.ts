@@ -24,7 +24,7 @@ const metadata = v.object({
 });
 
 /** Where `docker` has its settings. */
-export function dockerFolder(): string {
+export function dockerDirectory(): string {
   return process.env['DOCKER_CONFIG'] || join(homedir(), '.docker');
 }
 
@@ -44,7 +44,7 @@ export function readContext(name: string): DockerVariables | undefined {
   const id = createHash('sha256').update(name).digest('hex');
   const endpoint = readJson(join('contexts', 'meta', id, 'meta.json'), metadata)?.Endpoints.docker;
   if (!endpoint) return undefined;
-  const certificates = join(dockerFolder(), 'contexts', 'tls', id, 'docker');
+  const certificates = join(dockerDirectory(), 'contexts', 'tls', id, 'docker');
   const hasCertificates = existsSync(certificates);
   return {
     DOCKER_HOST: endpoint.Host,
@@ -59,7 +59,7 @@ function readJson<Schema extends v.GenericSchema>(
   schema: Schema,
 ): v.InferOutput<Schema> | undefined {
   try {
-    return v.parse(schema, JSON.parse(readFileSync(join(dockerFolder(), file), 'utf8')));
+    return v.parse(schema, JSON.parse(readFileSync(join(dockerDirectory(), file), 'utf8')));
   } catch {
     return undefined;
   }

@@ -15,13 +15,13 @@ const refused: Change = {
   member: { name: 's2', address: '10.0.0.4', status: 'alive', refused: 'no tags' },
 };
 
-function emptyFolder(): string {
+function emptyDirectory(): string {
   return mkdtempSync(join(tmpdir(), 'rollcall-event-log-'));
 }
 
 describe('the event log', () => {
   it('has a line for each change', () => {
-    const path = join(emptyFolder(), 'serf.log');
+    const path = join(emptyDirectory(), 'serf.log');
     const log = new EventLog(path, (error) => expect.unreachable(error.message));
     log.write([joined, refused], at);
     log.write([], at);
@@ -31,7 +31,7 @@ describe('the event log', () => {
   });
 
   it('is rotated at 1 MiB, with one older file', () => {
-    const path = join(emptyFolder(), 'serf.log');
+    const path = join(emptyDirectory(), 'serf.log');
     writeFileSync(path, 'x'.repeat(1024 * 1024 + 1));
     new EventLog(path, (error) => expect.unreachable(error.message)).write([joined], at);
     expect(readFileSync(path, 'utf8').split('\n')).toHaveLength(2);
@@ -39,9 +39,9 @@ describe('the event log', () => {
   });
 
   it('reports once that it cannot be written', () => {
-    const folder = emptyFolder();
+    const directory = emptyDirectory();
     const errors: Error[] = [];
-    const path = join(folder, 'missing', 'serf.log');
+    const path = join(directory, 'missing', 'serf.log');
     const log = new EventLog(path, (error) => errors.push(error));
     log.write([joined], at);
     log.write([joined], at);

@@ -61,16 +61,16 @@ interface Options extends Pick<Role, 'backendTags'> {
 
 async function hosted(hooks: RunningRole, options: Options = {}) {
   const { drainSeconds = 60, isContainerStopping = false, before, onStart, ...more } = options;
-  const folder = mkdtempSync(join(tmpdir(), 'rollcall-host-'));
+  const directory = mkdtempSync(join(tmpdir(), 'rollcall-host-'));
   const cluster = new FakeCluster();
   const logged: Record<string, unknown>[] = [];
   const statusFile = new StatusFile(
-    { status: join(folder, 'status.json'), healthy: join(folder, 'healthy') },
+    { status: join(directory, 'status.json'), healthy: join(directory, 'healthy') },
     (error) => expect.unreachable(error.message),
   );
   const status = async (): Promise<NodeStatus> => {
     await statusFile.close();
-    return JSON.parse(readFileSync(join(folder, 'status.json'), 'utf8'));
+    return JSON.parse(readFileSync(join(directory, 'status.json'), 'utf8'));
   };
   let context: Context<unknown> | undefined;
   let servicesChanged: (statuses: readonly ServiceStatus[]) => void = () =>
@@ -105,7 +105,7 @@ async function hosted(hooks: RunningRole, options: Options = {}) {
     services: services as unknown as Supervisor,
     serviceMonitor,
     memoryMonitor: new MemoryMonitor(() => undefined, pino({ enabled: false })),
-    eventLog: new EventLog(join(folder, 'serf.log'), (error) => expect.unreachable(error.message)),
+    eventLog: new EventLog(join(directory, 'serf.log'), (error) => expect.unreachable(error.message)),
     statusFile,
     drainSeconds,
     isContainerStopping: () => isContainerStopping,
@@ -114,7 +114,7 @@ async function hosted(hooks: RunningRole, options: Options = {}) {
   });
   await host.start();
   if (!context) throw new Error('the role was not started');
-  return { host, cluster, services, logged, status, context, folder, servicesChanged };
+  return { host, cluster, services, logged, status, context, directory, servicesChanged };
 }
 
 describe('the host of a role', () => {
@@ -151,10 +151,10 @@ describe('the host of a role', () => {
 
   it('passes the view to the role, and its changes to the event log', async () => {
     const views: View[] = [];
-    const { cluster, folder } = await hosted({ viewChanged: (seen) => views.push(seen) });
+    const { cluster, directory } = await hosted({ viewChanged: (seen) => views.push(seen) });
     cluster.setView(view, joined);
     expect(views).toEqual([view]);
-    expect(readFileSync(join(folder, 'serf.log'), 'utf8')).toMatch(/ joined s1 10\.0\.0\.3 greeter\n$/);
+    expect(readFileSync(join(directory, 'serf.log'), 'utf8')).toMatch(/ joined s1 10\.0\.0\.3 greeter\n$/);
   });
 
   it("logs an error in one of the role's hooks, and runs on", async () => {

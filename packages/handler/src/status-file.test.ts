@@ -18,8 +18,8 @@ const status = (phase: NodeStatus['phase'], problem?: string): NodeStatus => ({
 });
 
 function paths() {
-  const folder = mkdtempSync(join(tmpdir(), 'rollcall-status-'));
-  return { status: join(folder, 'status.json'), healthy: join(folder, 'healthy') };
+  const directory = mkdtempSync(join(tmpdir(), 'rollcall-status-'));
+  return { status: join(directory, 'status.json'), healthy: join(directory, 'healthy') };
 }
 
 describe('the status file', () => {

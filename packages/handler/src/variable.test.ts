@@ -8,7 +8,7 @@ describe('two sets of variables', () => {
   const ours = { port: variable('ROLLCALL_PORT'), key: variable('ROLLCALL_KEY', true) };
 
   it('become one', () => {
-    const theirs = { folder: variable('ROLLCALL_FOLDER') };
+    const theirs = { directory: variable('ROLLCALL_DIRECTORY') };
     expect(joinVariables(ours, theirs)).toEqual({ ...ours, ...theirs });
   });
 

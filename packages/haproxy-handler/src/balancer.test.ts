@@ -18,7 +18,7 @@ import { NodeResponseCounter } from './requests/node-responses.ts';
 import type { NodeConnections } from './servers/node-connections.ts';
 import { NodeFiles } from './servers/node-files.ts';
 
-let folder: string;
+let directory: string;
 let haproxy: InMemoryHaproxy;
 let view: View | undefined;
 let role: Balancer;
@@ -30,9 +30,9 @@ const warn = vi.fn();
 const handlers = new Map<string, AnswerHandler<unknown, unknown>>();
 const services = { down: vi.fn(async () => ({ killed: false })), up: vi.fn(), signal: vi.fn() };
 
-/** Starts a balancer in a new folder. */
+/** Starts a balancer in a new directory. */
 async function start(first: View | undefined): Promise<void> {
-  folder = await mkdtemp(join(tmpdir(), 'balancer-'));
+  directory = await mkdtemp(join(tmpdir(), 'balancer-'));
   haproxy = new InMemoryHaproxy();
   const settings = { adminPort: null, hardStopSeconds: 60 };
   haproxy.fingerprint = makeConfiguration(builtInTemplate, {
@@ -48,16 +48,16 @@ async function start(first: View | undefined): Promise<void> {
   const lock = new Lock();
   const configuration = new ConfigurationUpdater({
     paths: {
-      configuration: join(folder, 'haproxy.cfg'),
-      candidate: join(folder, 'candidate.cfg'),
-      routeMap: join(folder, 'routes.map'),
-      upToDateMark: join(folder, 'up-to-date'),
+      configuration: join(directory, 'haproxy.cfg'),
+      candidate: join(directory, 'candidate.cfg'),
+      routeMap: join(directory, 'routes.map'),
+      upToDateMark: join(directory, 'up-to-date'),
     },
     settings,
     check: complaint,
     portProblem: async () => undefined,
     readTemplate: async () => template,
-    lastKnownGood: new LastKnownGoodTemplate(join(folder, 'last-known-good.json')),
+    lastKnownGood: new LastKnownGoodTemplate(join(directory, 'last-known-good.json')),
     haproxy,
     lock,
     service: { endedAt: async () => undefined, up: async () => {} },
@@ -100,10 +100,10 @@ async function start(first: View | undefined): Promise<void> {
       }),
     maintenance: { services: new Set(), follow: () => {}, update: async () => [] },
     configuration,
-    nodeFiles: new NodeFiles(join(folder), log),
-    history: new EventHistory(join(folder, 'history.json'), log),
-    awayServicesPath: join(folder, '.away.json'),
-    removedServicesPath: join(folder, '.removed'),
+    nodeFiles: new NodeFiles(join(directory), log),
+    history: new EventHistory(join(directory, 'history.json'), log),
+    awayServicesPath: join(directory, '.away.json'),
+    removedServicesPath: join(directory, '.removed'),
     startProblem: undefined,
     idleClientsMs: 10,
   });
@@ -113,7 +113,7 @@ async function start(first: View | undefined): Promise<void> {
 async function end(): Promise<void> {
   vi.useRealTimers();
   await role.close();
-  await rm(folder, { recursive: true });
+  await rm(directory, { recursive: true });
 }
 
 beforeEach(() => start(viewOf(backend('s1'), backend('s2'))));
@@ -168,7 +168,7 @@ it('its status has the servers and their histories', () => {
 
 it('has written all files when it is closed', async () => {
   await role.close();
-  expect((await readdir(folder)).sort()).toEqual([
+  expect((await readdir(directory)).sort()).toEqual([
     '.away.json',
     'haproxy.cfg',
     'history.json',
@@ -181,7 +181,7 @@ it('has written all files when it is closed', async () => {
 });
 
 it('retries a refused template on request only', async () => {
-  await rm(join(folder, 'haproxy.cfg'), { force: true });
+  await rm(join(directory, 'haproxy.cfg'), { force: true });
   complaint.mockResolvedValueOnce('unknown keyword');
   role.refresh();
   await role.close();
@@ -356,7 +356,7 @@ describe("HAProxy's start", () => {
   /** A balancer writes its files when it closes. */
   const mayStart = async () => {
     await role.close();
-    return (await readdir(folder)).includes('up-to-date');
+    return (await readdir(directory)).includes('up-to-date');
   };
   beforeEach(async () => {
     await end();

@@ -185,7 +185,7 @@ async function start(context: Context<BalancerConfig>): Promise<Balancer> {
   });
   await PageServer.listen(
     paths.HANDLER_SOCKET,
-    paths.PAGE_FOLDER,
+    paths.PAGE_DIRECTORY,
     {
       state: () => ({
         node: node.name,

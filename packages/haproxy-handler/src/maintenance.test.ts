@@ -5,12 +5,12 @@ import type { Queries } from '@rollcall/membership';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { Maintenance } from './maintenance.ts';
 
-let folder: string;
+let directory: string;
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'maintenance-'));
+  directory = await mkdtemp(join(tmpdir(), 'maintenance-'));
   handlers.clear();
 });
-afterEach(() => rm(folder, { recursive: true }));
+afterEach(() => rm(directory, { recursive: true }));
 
 const handlers = new Map<string, (payload: unknown) => Promise<unknown>>();
 const log = { debug() {}, info() {}, warn() {}, error() {} };
@@ -19,7 +19,7 @@ const log = { debug() {}, info() {}, warn() {}, error() {} };
 async function balancer(
   name: string,
 ): Promise<{ maintenance: Maintenance; say: (service: string, word: string) => Promise<void> }> {
-  const requests = join(folder, name, 'requests');
+  const requests = join(directory, name, 'requests');
   await mkdir(requests, { recursive: true });
   const queries = {
     answer: (_: unknown, handler: never) => handlers.set(name, handler),
@@ -28,7 +28,7 @@ async function balancer(
       return { answers: new Map(await Promise.all(answers)), refused: new Map(), missing: [] };
     },
   } as unknown as Queries;
-  const path = join(folder, name, 'state.json');
+  const path = join(directory, name, 'state.json');
   const maintenance = await Maintenance.load({ path, requests, queries, log, onChange: () => undefined });
   const say = async (service: string, word: string) => {
     await writeFile(join(requests, service), word);
@@ -39,7 +39,7 @@ async function balancer(
 
 const untilSaved = (name: string, text: string) =>
   vi.waitFor(
-    async () => expect(await readFile(join(folder, name, 'state.json'), 'utf8')).toContain(text),
+    async () => expect(await readFile(join(directory, name, 'state.json'), 'utf8')).toContain(text),
     60_000,
   );
 
@@ -61,5 +61,5 @@ it('a request that is just being written is left alone', async () => {
   const { maintenance, say } = await balancer('ha');
   await say('shop', '');
   expect(maintenance.services.size).toBe(0);
-  expect(await readFile(join(folder, 'ha', 'requests', 'shop'), 'utf8')).toBe('');
+  expect(await readFile(join(directory, 'ha', 'requests', 'shop'), 'utf8')).toBe('');
 });

@@ -1,15 +1,15 @@
 import { RUN } from '@rollcall/handler';
 
-const FOLDER = '/usr/local/etc/haproxy';
-export const CONFIGURATION_FILE = `${FOLDER}/haproxy.cfg`;
+const DIRECTORY = '/usr/local/etc/haproxy';
+export const CONFIGURATION_FILE = `${DIRECTORY}/haproxy.cfg`;
 /** The configuration that `haproxy -c` checks. */
-export const CANDIDATE_FILE = `${FOLDER}/candidate.cfg`;
+export const CANDIDATE_FILE = `${DIRECTORY}/candidate.cfg`;
 /** The last known good template, for a handler or a container that is started again. */
-export const LAST_KNOWN_GOOD_FILE = `${FOLDER}/proven-template.json`;
+export const LAST_KNOWN_GOOD_FILE = `${DIRECTORY}/proven-template.json`;
 /** The map of routes to backends, and of services to settings, without which HAProxy does not start. */
-export const ROUTES_FILE = `${FOLDER}/routes.map`;
+export const ROUTES_FILE = `${DIRECTORY}/routes.map`;
 /** How often clients ask the other balancers, for services that limit that. */
-export const RATES_FILE = `${FOLDER}/rates.map`;
+export const RATES_FILE = `${DIRECTORY}/rates.map`;
 /** In the image: actions for what the rules of haproxy.cfg cannot do. */
 export const LUA_FILE = '/opt/rollcall/haproxy/main.lua';
 /** Where this handler answers HAProxy for people and Prometheus, and where it gets a line for each request. */
@@ -40,7 +40,7 @@ export const MAINTENANCE_FILE = `${NODES}/.maintenance.json`;
 /** The requests of `maintenance`. */
 export const MAINTENANCE_REQUESTS = `${RUN}/maintenance`;
 /** In the image: the page's files. */
-export const PAGE_FOLDER = '/opt/rollcall/haproxy/page';
+export const PAGE_DIRECTORY = '/opt/rollcall/haproxy/page';
 /** The requests of `forget-service`. */
 export const REMOVED_SERVICES = `${RUN}/removed-services`;
 export const MASTER_SOCKET = `${RUN}/haproxy-master.sock`;

@@ -8,11 +8,11 @@ import role from './index.ts';
 import { CONFIGURATION_FILE } from './paths.ts';
 
 vi.mock('./paths.ts', async (original) => {
-  const folder = mkdtempSync(join(tmpdir(), 'balancer-'));
+  const directory = mkdtempSync(join(tmpdir(), 'balancer-'));
   const paths = Object.entries(await original<Record<string, string>>());
-  const inFolder = paths.map(([name, path]) => [name, join(folder, path)] as const);
-  for (const [, path] of inFolder) mkdirSync(dirname(path), { recursive: true });
-  return Object.fromEntries(inFolder);
+  const inDirectory = paths.map(([name, path]) => [name, join(directory, path)] as const);
+  for (const [, path] of inDirectory) mkdirSync(dirname(path), { recursive: true });
+  return Object.fromEntries(inDirectory);
 });
 vi.mock('./haproxy/haproxy.ts', async () => {
   const { InMemoryHaproxy: Base } = await vi.importActual<{ InMemoryHaproxy: typeof InMemoryHaproxy }>(

@@ -24,18 +24,18 @@ const MANIFESTS = ['npm/package.json', LOCK];
 type Carried = Readonly<Record<string, Pick<ImageSource, 'labels' | 'revision'>>>;
 
 /** Writes sources into a directory, for a package that carries them. */
-export async function writeSources(folder: string, sources: readonly ImageSource[]): Promise<void> {
-  await mkdir(folder, { recursive: true });
-  for (const { tag, context } of sources) await writeFile(archiveIn(folder, tag), contextArchive(context));
+export async function writeSources(directory: string, sources: readonly ImageSource[]): Promise<void> {
+  await mkdir(directory, { recursive: true });
+  for (const { tag, context } of sources) await writeFile(archiveIn(directory, tag), contextArchive(context));
   const list: Carried = Object.fromEntries(
     sources.map(({ tag, labels, revision }) => [tag, { labels, revision }]),
   );
-  await writeFile(join(folder, LIST), `${JSON.stringify(list, undefined, 2)}\n`);
+  await writeFile(join(directory, LIST), `${JSON.stringify(list, undefined, 2)}\n`);
 }
 
 /** The tags of the images that a directory has the sources of; none where there is no such directory. */
-export async function carriedImages(folder: string): Promise<string[]> {
-  return Object.keys(await readList(folder));
+export async function carriedImages(directory: string): Promise<string[]> {
+  return Object.keys(await readList(directory));
 }
 
 /**
@@ -47,35 +47,35 @@ export async function carriedImages(folder: string): Promise<string[]> {
  */
 export async function buildCarried(
   engine: Engine,
-  folder: string,
+  directory: string,
   tag: string,
   options: BuildOptions,
 ): Promise<BuiltImage> {
-  const source = await readSource(folder, tag);
+  const source = await readSource(directory, tag);
   for (const parent of parentsOf(source).filter((image) => isOurs(image) && !isDebian(image))) {
     const present = await findImage(engine, parent);
     const isCurrent = present?.labels[VERSION] === source.labels[VERSION];
-    if (!isCurrent) await buildCarried(engine, folder, parent, options);
+    if (!isCurrent) await buildCarried(engine, directory, parent, options);
   }
   return await buildSource(engine, { ...source, context: await withPrograms(source, engine) }, options);
 }
 
-async function readList(folder: string): Promise<Carried> {
-  const text = await readFile(join(folder, LIST), 'utf8').catch(() => '{}');
+async function readList(directory: string): Promise<Carried> {
+  const text = await readFile(join(directory, LIST), 'utf8').catch(() => '{}');
   return JSON.parse(text);
 }
 
-async function readSource(folder: string, tag: string): Promise<ImageSource> {
-  const carried = (await readList(folder))[tag];
+async function readSource(directory: string, tag: string): Promise<ImageSource> {
+  const carried = (await readList(directory))[tag];
   if (!carried)
-    throw new ImageError('SOURCE_ABSENT', `${folder} does not contain the build context of ${tag}.`);
-  const entries = await entriesOf(Readable.from([await readFile(archiveIn(folder, tag))]));
+    throw new ImageError('SOURCE_ABSENT', `${directory} does not contain the build context of ${tag}.`);
+  const entries = await entriesOf(Readable.from([await readFile(archiveIn(directory, tag))]));
   const context = new Map(entries.map(({ path, content, mode }) => [path, { content, mode }]));
   return { tag, context, ...carried };
 }
 
-function archiveIn(folder: string, tag: string): string {
-  return join(folder, `${basename(tag)}.tar`);
+function archiveIn(directory: string, tag: string): string {
+  return join(directory, `${basename(tag)}.tar`);
 }
 
 /** The context as the workspace has it, where the programs are installed already. */

@@ -7,9 +7,9 @@ export interface ContextFile {
   mode: number;
 }
 
-/** All files below `folder` by their path in it; none where there is no such directory. */
-export async function readFiles(folder: string): Promise<Map<string, ContextFile>> {
-  const entries = await readdir(folder, { recursive: true, withFileTypes: true }).catch((error) => {
+/** All files below `directory` by their path in it; none where there is no such directory. */
+export async function readFiles(directory: string): Promise<Map<string, ContextFile>> {
+  const entries = await readdir(directory, { recursive: true, withFileTypes: true }).catch((error) => {
     if (error.code === 'ENOENT') return [];
     throw error;
   });
@@ -21,7 +21,10 @@ export async function readFiles(folder: string): Promise<Map<string, ContextFile
       paths.map(async (path): Promise<[string, ContextFile]> => {
         const [content, { mode }] = await Promise.all([readFile(path), stat(path)]);
         const isExecutable = (mode & 0o100) !== 0 || isProgram(content);
-        return [relative(folder, path).split(sep).join('/'), { content, mode: isExecutable ? 0o755 : 0o644 }];
+        return [
+          relative(directory, path).split(sep).join('/'),
+          { content, mode: isExecutable ? 0o755 : 0o644 },
+        ];
       }),
     ),
   );

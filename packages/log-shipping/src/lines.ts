@@ -23,25 +23,25 @@ export const NEWLINE = 0x0a;
 const SEGMENT_NAME = /^\d{16}$/;
 
 /** The segments of a directory, oldest first. */
-export function segmentsIn(folder: string): Segment[] {
-  return readdirSync(folder)
+export function segmentsIn(directory: string): Segment[] {
+  return readdirSync(directory)
     .filter((name) => SEGMENT_NAME.test(name))
     .sort()
-    .map((name) => ({ first: Number(name), path: join(folder, name) }));
+    .map((name) => ({ first: Number(name), path: join(directory, name) }));
 }
 
-export function segmentPath(folder: string, first: number): string {
-  return join(folder, String(first).padStart(16, '0'));
+export function segmentPath(directory: string, first: number): string {
+  return join(directory, String(first).padStart(16, '0'));
 }
 
 /** This file exists once the writer has ended and every line is kept. */
-export function endedMark(folder: string): string {
-  return join(folder, 'ended');
+export function endedMark(directory: string): string {
+  return join(directory, 'ended');
 }
 
 /** The file with the number of the first line that the collector is not known to have. */
-export function positionFile(folder: string): string {
-  return join(folder, 'position');
+export function positionFile(directory: string): string {
+  return join(directory, 'position');
 }
 
 export function countLines(bytes: Uint8Array): number {

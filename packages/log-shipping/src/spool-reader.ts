@@ -14,16 +14,16 @@ export interface Batch {
 
 /** Reads the lines that the writer keeps, from the first one that the collector is not known to have. */
 export class SpoolReader {
-  readonly #folder: string;
+  readonly #directory: string;
   #confirmed: number;
   /** The number after that of the last line that was read. */
   #next: number;
   #open: (Segment & { readonly fd: number; offset: number }) | undefined;
   #buffer = Buffer.allocUnsafe(FIRST_READ_BYTES);
 
-  constructor(folder: string) {
-    this.#folder = folder;
-    this.#confirmed = positionIn(folder);
+  constructor(directory: string) {
+    this.#directory = directory;
+    this.#confirmed = positionIn(directory);
     this.#next = this.#confirmed;
   }
 
@@ -47,7 +47,7 @@ export class SpoolReader {
     if (this.#next === this.#confirmed) return;
     this.#confirmed = this.#next;
     // Overwrites a text of the same length, which works on a full disk.
-    writePosition(this.#folder, this.#next, 'r+');
+    writePosition(this.#directory, this.#next, 'r+');
     this.#removeDelivered();
   }
 
@@ -127,7 +127,7 @@ export class SpoolReader {
 
   #segments(): Segment[] {
     try {
-      return segmentsIn(this.#folder);
+      return segmentsIn(this.#directory);
     } catch {
       // The writer could not create the directory yet.
       return [];
@@ -140,22 +140,22 @@ export class SpoolReader {
   }
 }
 
-function positionIn(folder: string): number {
+function positionIn(directory: string): number {
   try {
-    const position = Number(readFileSync(positionFile(folder), 'utf8'));
+    const position = Number(readFileSync(positionFile(directory), 'utf8'));
     if (Number.isSafeInteger(position) && position >= 1) return position;
   } catch {
     // The first start: the file is created now, while there is room.
   }
-  writePosition(folder, 1, 'w');
+  writePosition(directory, 1, 'w');
   return 1;
 }
 
 /** When this fails, lines are sent again after a restart. */
-function writePosition(folder: string, position: number, flag: 'w' | 'r+'): void {
+function writePosition(directory: string, position: number, flag: 'w' | 'r+'): void {
   try {
-    mkdirSync(folder, { recursive: true, mode: 0o700 });
-    writeFileSync(positionFile(folder), String(position).padStart(16, '0'), { flag, mode: 0o600 });
+    mkdirSync(directory, { recursive: true, mode: 0o700 });
+    writeFileSync(positionFile(directory), String(position).padStart(16, '0'), { flag, mode: 0o600 });
   } catch {
     // The writer logs it, as it writes to the same directory.
   }

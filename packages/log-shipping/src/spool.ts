@@ -24,7 +24,7 @@ export type Problem = { readonly kind: 'full' } | { readonly kind: 'failed'; rea
  * that cannot be written are counted, too, so that the gap shows how many are missing.
  */
 export class Spool {
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #limitBytes: number;
   readonly #segmentBytes: number;
   readonly #onProblem: (problem: Problem) => void;
@@ -34,15 +34,15 @@ export class Spool {
   #problem: Problem['kind'] | undefined;
 
   /** `onProblem` is called once until the problem is over. */
-  constructor(folder: string, limitBytes: number, onProblem: (problem: Problem) => void) {
-    this.#folder = folder;
+  constructor(directory: string, limitBytes: number, onProblem: (problem: Problem) => void) {
+    this.#directory = directory;
     this.#limitBytes = limitBytes;
     this.#segmentBytes = Math.floor(limitBytes / SEGMENTS);
     this.#onProblem = onProblem;
     this.#attempt(() => {
-      mkdirSync(folder, { recursive: true, mode: 0o700 });
-      rmSync(endedMark(folder), { force: true });
-      const last = segmentsIn(folder).at(-1);
+      mkdirSync(directory, { recursive: true, mode: 0o700 });
+      rmSync(endedMark(directory), { force: true });
+      const last = segmentsIn(directory).at(-1);
       if (last) this.#next = last.first + countLines(readFileSync(last.path));
     });
   }
@@ -60,7 +60,7 @@ export class Spool {
   /** To be called after the last line. */
   end(): void {
     this.#close();
-    this.#attempt(() => closeSync(openSync(endedMark(this.#folder), 'w', 0o600)));
+    this.#attempt(() => closeSync(openSync(endedMark(this.#directory), 'w', 0o600)));
   }
 
   #write(records: Buffer): void {
@@ -81,7 +81,7 @@ export class Spool {
   }
 
   #openSegment(): { fd: number; bytes: number } {
-    const segments = segmentsIn(this.#folder).map((segment) => ({
+    const segments = segmentsIn(this.#directory).map((segment) => ({
       ...segment,
       bytes: bytesOf(segment.path),
     }));
@@ -95,7 +95,7 @@ export class Spool {
       kept -= bytes;
     }
     if (!isFull && this.#problem === 'full') this.#problem = undefined;
-    this.#open = { fd: openSync(segmentPath(this.#folder, this.#next), 'w', 0o600), bytes: 0 };
+    this.#open = { fd: openSync(segmentPath(this.#directory, this.#next), 'w', 0o600), bytes: 0 };
     // A full disk leaves an empty one at each attempt.
     const last = segments.at(-1);
     if (last?.bytes === 0 && last.first < this.#next) rmSync(last.path, { force: true });

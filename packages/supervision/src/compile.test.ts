@@ -200,14 +200,14 @@ it('refuses two services of one name', () => {
 });
 
 describe('the scan directory', () => {
-  let folder: string;
+  let directory: string;
   beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'supervision-'));
+    directory = await mkdtemp(join(tmpdir(), 'supervision-'));
   });
-  afterEach(() => rm(folder, { recursive: true, force: true }));
+  afterEach(() => rm(directory, { recursive: true, force: true }));
 
   it('replaces a former one', async () => {
-    const dir = join(folder, 'scandir');
+    const dir = join(directory, 'scandir');
     await compileScandir([{ name: 'former', command: ['x'] }], dir);
     await compileScandir([{ name: 'app', command: ['x'] }], dir);
     expect((await readdir(dir)).sort()).toEqual(['.s6-svscan', 'app']);
@@ -215,9 +215,9 @@ describe('the scan directory', () => {
   });
 
   it('fails with the reason when it cannot be written', async () => {
-    await writeFile(join(folder, 'file'), '');
+    await writeFile(join(directory, 'file'), '');
     await expect(
-      compileScandir([{ name: 'app', command: ['x'] }], join(folder, 'file/scandir')),
+      compileScandir([{ name: 'app', command: ['x'] }], join(directory, 'file/scandir')),
     ).rejects.toMatchObject({
       code: 'SCANDIR_NOT_WRITTEN',
       cause: { code: 'ENOTDIR' },

@@ -5,27 +5,27 @@ import fc from 'fast-check';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { decodeText, readIfPresent, writeIfChanged } from './files.ts';
 
-let folder: string;
+let directory: string;
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'templating-'));
+  directory = await mkdtemp(join(tmpdir(), 'templating-'));
 });
-afterEach(() => rm(folder, { recursive: true }));
+afterEach(() => rm(directory, { recursive: true }));
 
 it('writes a file that is not there, for all to read', async () => {
-  const path = join(folder, 'a');
+  const path = join(directory, 'a');
   expect(await writeIfChanged(path, 'text')).toBe(true);
   expect(await readIfPresent(path)).toBe('text');
   expect((await stat(path)).mode & 0o777).toBe(0o644);
 });
 
 it('a new file gets the mode that is given', async () => {
-  const path = join(folder, 'a');
+  const path = join(directory, 'a');
   await writeIfChanged(path, 'text', { mode: 0o600 });
   expect((await stat(path)).mode & 0o777).toBe(0o600);
 });
 
 it('does not write a file that has the same text', async () => {
-  const path = join(folder, 'a');
+  const path = join(directory, 'a');
   await writeIfChanged(path, 'text');
   const before = await stat(path);
   expect(await writeIfChanged(path, 'text')).toBe(false);
@@ -33,7 +33,7 @@ it('does not write a file that has the same text', async () => {
 });
 
 it.each([true, false])('replaces a file in one step and keeps its mode: durable %s', async (durable) => {
-  const path = join(folder, 'a');
+  const path = join(directory, 'a');
   await writeFile(path, 'old');
   await chmod(path, 0o600);
   const before = await stat(path);
@@ -41,27 +41,27 @@ it.each([true, false])('replaces a file in one step and keeps its mode: durable 
   const after = await stat(path);
   expect(after.mode & 0o777).toBe(0o600);
   expect(after.ino).not.toBe(before.ino);
-  expect(await readdir(folder)).toEqual(['a']);
+  expect(await readdir(directory)).toEqual(['a']);
 });
 
 it('a failure changes nothing, and leaves no temporary file', async () => {
-  const path = join(folder, 'a');
-  // A folder cannot be replaced by a file.
+  const path = join(directory, 'a');
+  // A directory cannot be replaced by a file.
   await mkdir(path);
   await writeFile(join(path, 'inside'), 'old');
   await expect(writeIfChanged(path, 'new')).rejects.toMatchObject({ code: 'FILE_NOT_WRITTEN', path });
-  expect(await readdir(folder)).toEqual(['a']);
+  expect(await readdir(directory)).toEqual(['a']);
   expect(await readFile(join(path, 'inside'), 'utf8')).toBe('old');
 });
 
-it('names the folder that is missing', async () => {
-  const path = join(folder, 'nowhere', 'a');
+it('names the directory that is missing', async () => {
+  const path = join(directory, 'nowhere', 'a');
   await expect(writeIfChanged(path, 'new')).rejects.toThrow(path);
 });
 
 it('a missing file is undefined, one that cannot be read is an error', async () => {
-  expect(await readIfPresent(join(folder, 'a'))).toBeUndefined();
-  await expect(readIfPresent(folder)).rejects.toMatchObject({ code: 'FILE_NOT_READ', path: folder });
+  expect(await readIfPresent(join(directory, 'a'))).toBeUndefined();
+  await expect(readIfPresent(directory)).rejects.toMatchObject({ code: 'FILE_NOT_READ', path: directory });
 });
 
 const TEXT = 'backend web\n  # für Zoë ✓\n  {{> servers}}\n';

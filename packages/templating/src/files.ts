@@ -85,7 +85,7 @@ export async function writeIfChanged(
   try {
     await writeNew(temporary, text, await modeOf(path, mode), durable);
     await rename(temporary, path);
-    if (durable) await syncFolder(dirname(path));
+    if (durable) await syncDirectory(dirname(path));
   } catch (error) {
     await rm(temporary, { force: true }).catch(() => undefined);
     throw new FileError('FILE_NOT_WRITTEN', path, error);
@@ -106,12 +106,12 @@ async function writeNew(path: string, text: string, mode: number, durable: boole
 }
 
 /** Only then a rename is on the disk. */
-async function syncFolder(path: string): Promise<void> {
-  const folder = await open(path, 'r');
+async function syncDirectory(path: string): Promise<void> {
+  const directory = await open(path, 'r');
   try {
-    await folder.sync();
+    await directory.sync();
   } finally {
-    await folder.close();
+    await directory.close();
   }
 }
 

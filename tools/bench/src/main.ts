@@ -36,8 +36,8 @@ const given = await yargs(hideBin(process.argv))
 const wanted = given._.length > 0 ? given._.map(String) : names;
 const chosen = parts.filter(({ name }) => wanted.includes(name));
 
-const folder = join(WORKSPACE, given.quick ? '.rollcall/bench' : 'docs');
-const results = join(folder, 'benchmarks');
+const directory = join(WORKSPACE, given.quick ? '.rollcall/bench' : 'docs');
+const results = join(directory, 'benchmarks');
 await mkdir(results, { recursive: true });
 const from = performance.now();
 const log = (line: string) => {
@@ -52,7 +52,7 @@ for (const part of chosen) {
     if (findings.missing?.length) throw new Error(`could not measure ${findings.missing.join('; ')}`);
   });
 }
-const file = join(folder, 'benchmarks.md');
+const file = join(directory, 'benchmarks.md');
 await writeFile(file, page(await readResults(), parts));
 console.log(`Written: ${file}`);
 if (attempts.missing.length > 0) {

@@ -65,10 +65,10 @@ const text = report(result.summary);
 console.log(`\n${text}\n\nWritten to ${await save(result)}`);
 process.exitCode = isKept(result.summary) ? 0 : 1;
 
-/** @returns the folder of `result.json`, `result.md`, `picture.svg` and `logs` */
+/** @returns the directory of `result.json`, `result.md`, `picture.svg` and `logs` */
 async function save({ ledger, windows, summary, logs }: Run): Promise<string> {
-  const folder = join(RESULTS, startedAt.toISOString().replace(/[:.]/g, '-'));
-  await mkdir(join(folder, 'logs'), { recursive: true });
+  const directory = join(RESULTS, startedAt.toISOString().replace(/[:.]/g, '-'));
+  await mkdir(join(directory, 'logs'), { recursive: true });
   const title = `${minutes} min, ${rate} requests/s, balancers: ${balancers}, seed ${seed}`;
   const content = {
     options: { minutes, rate, seed, balancers },
@@ -76,9 +76,9 @@ async function save({ ledger, windows, summary, logs }: Run): Promise<string> {
     broken: summary.broken.length,
     windows,
   };
-  await writeFile(join(folder, 'result.json'), `${JSON.stringify(content, null, 2)}\n`);
-  await writeFile(join(folder, 'result.md'), `# ${title}\n\n${text}\n`);
-  await writeFile(join(folder, 'picture.svg'), picture(ledger, windows, title));
-  for (const [node, log] of logs) await writeFile(join(folder, 'logs', `${node}.log`), log);
-  return folder;
+  await writeFile(join(directory, 'result.json'), `${JSON.stringify(content, null, 2)}\n`);
+  await writeFile(join(directory, 'result.md'), `# ${title}\n\n${text}\n`);
+  await writeFile(join(directory, 'picture.svg'), picture(ledger, windows, title));
+  for (const [node, log] of logs) await writeFile(join(directory, 'logs', `${node}.log`), log);
+  return directory;
 }

@@ -81,7 +81,7 @@ beforeAll(async () => {
     name,
     `FROM ${node}\nUSER root\nRUN echo ${script} | base64 -d > /server.js\nEXPOSE 3000\nCMD ["node"]`,
   );
-  terminal = await Terminal.withCli(await stage.folder(), { DOCKER_CONFIG: dirname(dirname(compose)) });
+  terminal = await Terminal.withCli(await stage.directory(), { DOCKER_CONFIG: dirname(dirname(compose)) });
   // As an editor on Windows saves it.
   await write('docker-compose.yml', `\uFEFF${composeFile(image, stats).replaceAll('\n', '\r\n')}`);
   await write('.env', "VERSION=1\r\nTOKEN='first$ecret'\r\n");
@@ -93,7 +93,7 @@ afterAll(async () => {
   await stage?.close();
 });
 
-const write = (file: string, text: string) => writeFile(join(terminal.folder, file), text);
+const write = (file: string, text: string) => writeFile(join(terminal.directory, file), text);
 
 /** @returns stdout and stderr, followed by the exit code */
 function run(line: string): Promise<string> {
@@ -174,12 +174,12 @@ test('a plain container that fails to start is replaced by its predecessor, with
 
 test('a rollback restores environment, secrets, configs and settings on a machine without them', async () => {
   await write('app.conf', 'two');
-  await appendFile(join(terminal.folder, '.env'), 'VERSION=2\nTOKEN=second\n');
+  await appendFile(join(terminal.directory, '.env'), 'VERSION=2\nTOKEN=second\n');
   await succeed('rollcall deploy');
   expect(await get()).toMatchObject({ version: '2', token: 'second', config: 'two' });
 
-  const elsewhere = await stage.folder();
-  const file = await readFile(join(terminal.folder, 'docker-compose.yml'), 'utf8');
+  const elsewhere = await stage.directory();
+  const file = await readFile(join(terminal.directory, 'docker-compose.yml'), 'utf8');
   await writeFile(join(elsewhere, 'compose.yaml'), file.replaceAll('{VERSION}', '{VERSION:?}'));
   await mkdir(join(elsewhere, 'src'));
   const there = `cd ${elsewhere}/src && rollcall`;
@@ -199,7 +199,7 @@ test('a rollback restores environment, secrets, configs and settings on a machin
 });
 
 test('a renamed database stops first, a renamed service loses no request, and a deleted one is removed', async () => {
-  const file = await readFile(join(terminal.folder, 'docker-compose.yml'), 'utf8');
+  const file = await readFile(join(terminal.directory, 'docker-compose.yml'), 'utf8');
   await write(
     'docker-compose.yml',
     file
@@ -222,8 +222,8 @@ test('an override file in COMPOSE_FILE is merged key by key, also from a subdire
   const [port] = await threeFreePorts();
   const override = `name: ${name}-staging\nx-rollcall: { http: ${port} }\nservices: { site: { x-rollcall: { route: "\${DOMAIN}" } } }`;
   await write('staging.yaml', override);
-  await mkdir(join(terminal.folder, 'src'));
-  const dotEnv = await readFile(join(terminal.folder, '.env'), 'utf8');
+  await mkdir(join(terminal.directory, 'src'));
+  const dotEnv = await readFile(join(terminal.directory, '.env'), 'utf8');
   await write('.env', `${dotEnv}COMPOSE_FILE=docker-compose.yml:staging.yaml\nDOMAIN=staging.test\n`);
   // The base file's port for the stats page is inherited, and production has it.
   const output = await run('cd src && rollcall deploy --dry-run');

@@ -32,7 +32,7 @@ beforeAll(async () => {
   stage = await Stage.open('images');
   const [started, compose] = await Promise.all([RemoteServer.start(stage), dockerTool('docker-compose')]);
   server = started;
-  directory = await stage.folder();
+  directory = await stage.directory();
   vi.stubEnv('PATH', [server.bin, dirname(compose), process.env['PATH']].join(delimiter));
   vi.stubEnv('DOCKER_CONFIG', directory);
   [local, engine] = await Promise.all([connect(), connectTo(server.host)]);

@@ -40,7 +40,7 @@ test('the gossip key of the environment reaches the nodes', async () => {
 
 test("the guide's internal route is open to members only", async () => {
   const guide = await readFile(join(workspace, 'docs/guides/compose.md'), 'utf8');
-  const override = join(await composition.stage.folder(), 'compose.override.yaml');
+  const override = join(await composition.stage.directory(), 'compose.override.yaml');
   await writeFile(override, /^# compose\.override\.yaml\n[^`]+/m.exec(guide)?.[0] ?? '');
   await composition.compose('-f', override, 'up', '--detach', 'haproxy', 'stock');
   const url = `http://${await composition.compose('port', 'haproxy', '80')}`;

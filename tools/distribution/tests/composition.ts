@@ -145,12 +145,12 @@ interface Programs {
 }
 
 async function programsFor(stage: Stage, env: Readonly<Record<string, string>>): Promise<Programs> {
-  const [program, { host }, folder] = await Promise.all([
+  const [program, { host }, directory] = await Promise.all([
     dockerTool('docker-compose'),
     connectEngine({ workspace }),
-    stage.folder(),
+    stage.directory(),
   ]);
-  const override = join(folder, 'override.json');
+  const override = join(directory, 'override.json');
   const labelled = { labels: stage.labels };
   const haproxy = { ...labelled, ...LONG_DRAIN };
   const define: Programs['define'] = async (variables, changes = {}) => {

@@ -186,7 +186,7 @@ describe('a project of Compose', () => {
   }
 
   beforeAll(async () => {
-    directory = await stage.folder();
+    directory = await stage.directory();
     const node = { environment: AMPLE_TIME, networks: { default: { aliases: ['rollcall'] } } };
     const services = {
       haproxy: { ...node, image: 'rollcall/haproxy', ports: ['8080:80'] },
@@ -265,7 +265,7 @@ describe("with small substitutes for Rollcall's images", () => {
   it('saves and loads its images', async () => {
     const ids = () => host.docker('image', 'inspect', '--format', '{{.Id}}', ...OWN_IMAGES);
     const before = await ids();
-    const archive = join(await stage.folder(), 'images.tar.gz');
+    const archive = join(await stage.directory(), 'images.tar.gz');
     await host.rollcall('images', 'save', archive);
     await host.docker('rmi', ...OWN_IMAGES);
     await host.rollcall('images', 'load', archive);

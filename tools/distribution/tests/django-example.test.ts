@@ -93,10 +93,10 @@ afterAll(async () => {
   await stage?.close();
 });
 
-const write = (file: string, text: string) => writeFile(join(terminal.folder, file), text);
+const write = (file: string, text: string) => writeFile(join(terminal.directory, file), text);
 
 async function edit(file: string, pattern: RegExp, replacement: string): Promise<void> {
-  const text = await readFile(join(terminal.folder, file), 'utf8');
+  const text = await readFile(join(terminal.directory, file), 'utf8');
   expect(text).toMatch(pattern);
   await write(file, text.replace(pattern, replacement));
 }
@@ -124,7 +124,7 @@ const sql = (query: string) =>
   terminal.run(`rollcall exec db -- psql --no-align --tuples-only --command '${query}' < /dev/null`);
 
 test('one command takes the app from a clean checkout to HTTPS', async () => {
-  const readme = await readFile(join(terminal.folder, 'README.md'), 'utf8');
+  const readme = await readFile(join(terminal.directory, 'README.md'), 'utf8');
   let output = '';
   for (const { line } of commandsBelow(readme, 'Deploy')) {
     output += await succeed(line.startsWith('rollcall') ? line + PATIENCE : line);
@@ -132,7 +132,7 @@ test('one command takes the app from a clean checkout to HTTPS', async () => {
   expect(output).toMatch(
     /Applying guestbook.0001_initial... OK[\s\S]*runs release 1\n +web +https:\/\/guestbook/,
   );
-  const secrets = (await readFile(join(terminal.folder, '.env'), 'utf8')).match(/[0-9a-f]{32,}/g) ?? [];
+  const secrets = (await readFile(join(terminal.directory, '.env'), 'utf8')).match(/[0-9a-f]{32,}/g) ?? [];
   expect(secrets).toHaveLength(2);
   const processes = await server.shell('ps -e -ww -o args');
   for (const secret of secrets) expect(output + processes).not.toContain(secret);
@@ -170,7 +170,7 @@ test('a failing migration replaces nothing', async () => {
   expect(await run(DEPLOY)).toMatch(/relation "absent" does not exist[\s\S]*\[JOB_FAILED\][\s\S]*exit 1/);
   expect(await containers()).toBe(before);
   expect(client.takeFailures()).toEqual([]);
-  await rm(join(terminal.folder, file));
+  await rm(join(terminal.directory, file));
 });
 
 test('a version that returns 500 is rolled back, and only its own responses fail', async () => {
@@ -185,7 +185,7 @@ test('a deploy continues after its connection broke and after Ctrl-C, and the si
   const hasPrinted = (text: string) =>
     until(
       `the deploy to print "${text}"`,
-      async () => (await readFile(join(terminal.folder, 'log'), 'utf8')).includes(text),
+      async () => (await readFile(join(terminal.directory, 'log'), 'utf8')).includes(text),
       { limitMs: 600_000 },
     );
   // The long watch keeps each run from finishing before it is interrupted.

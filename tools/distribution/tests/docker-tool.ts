@@ -9,7 +9,7 @@ import { workspace } from './packed.ts';
 const run = promisify(execFile);
 
 /** Kept between runs, as each tool is a download of 13 MB, and the engine one of 115 MB. */
-const folder = join(workspace, '.rollcall', 'docker-tools');
+const directory = join(workspace, '.rollcall', 'docker-tools');
 const keyring = '/usr/share/keyrings/debian-archive-keyring.gpg';
 
 const PLUGINS = 'usr/libexec/docker/cli-plugins';
@@ -28,7 +28,7 @@ const ENGINE_PACKAGES = [
 export async function dockerCommand(): Promise<string> {
   const found = (outerEnvironment()['PATH'] ?? '')
     .split(delimiter)
-    .map((folder) => join(folder, 'docker'))
+    .map((directory) => join(directory, 'docker'))
     .find((path) => existsSync(path));
   return found ?? (await dockerTool('docker-cli'));
 }
@@ -56,10 +56,10 @@ export async function newestDockerRoot(): Promise<string> {
 
 /** @param download the apt-get command that downloads the packages */
 async function unpacked(name: string, suite: string, download: readonly string[]): Promise<string> {
-  const root = join(folder, name);
+  const root = join(directory, name);
   if (existsSync(root)) return root;
-  await mkdir(folder, { recursive: true });
-  const scratch = await mkdtemp(join(folder, 'fetch-'));
+  await mkdir(directory, { recursive: true });
+  const scratch = await mkdtemp(join(directory, 'fetch-'));
   try {
     await unpackPackages(suite, download, scratch);
     // Atomic, as a run may be interrupted. Another test file may have been faster.
@@ -95,7 +95,7 @@ async function unpackPackages(suite: string, download: readonly string[], scratc
     'Dir::Cache': join(scratch, 'cache'),
     'Acquire::Languages': 'none',
     'Acquire::Retries': '3',
-    // apt's own user cannot write to the folder.
+    // apt's own user cannot write to the directory.
     'APT::Sandbox::User': 'root',
   };
   const options = Object.entries(settings).flatMap(([key, value]) => ['-o', `${key}=${value}`]);

@@ -35,7 +35,7 @@ afterAll(() => stage?.close());
 
 /** The variables that a Compose service would get from an env file. */
 async function readByCompose(content: string): Promise<Record<string, string>> {
-  const cwd = await stage.folder();
+  const cwd = await stage.directory();
   await writeFile(join(cwd, 'app.env'), content);
   await writeFile(
     join(cwd, 'compose.yaml'),

@@ -56,7 +56,7 @@ async function lintOnlyNewTypes(): Promise<void> {
     `images/${name}${own}`,
     `packages/${name}${own}-handler`,
   ]);
-  const file = join(terminal.folder, 'package.json');
+  const file = join(terminal.directory, 'package.json');
   const narrowed = (await readFile(file, 'utf8'))
     .replace(/(?<="lint": "biome [^&]*) \.(?= &&)/, ` tsconfig.json ${projects.join(' ')}`)
     .replace(/(?<=&& knip)/, projects.map((project) => ` --workspace ${project}`).join(''));

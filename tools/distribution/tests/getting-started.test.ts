@@ -36,9 +36,9 @@ beforeAll(async () => {
     ['8443', https],
     ['1936', stats],
   ];
-  terminal = await Terminal.withCli(await stage.folder(), { DOCKER_CONFIG: dirname(dirname(compose)) });
+  terminal = await Terminal.withCli(await stage.directory(), { DOCKER_CONFIG: dirname(dirname(compose)) });
   for (const [name, text] of Object.entries(filesOf(page))) {
-    await writeFile(join(terminal.folder, name), toActual(text));
+    await writeFile(join(terminal.directory, name), toActual(text));
   }
 });
 

@@ -16,7 +16,7 @@ const LIMIT_MS = 1_500_000;
 
 let stage: Stage;
 let host: BareHost;
-/** Outside of the workspace, with a home folder that has nothing else. */
+/** Outside of the workspace, with a home directory that has nothing else. */
 let user: Terminal;
 /** Of the README. */
 let first: string[];
@@ -31,10 +31,10 @@ beforeAll(async () => {
   host = await BareHost.start(stage, WEB_PORT);
   const { version } = JSON.parse(await readFile(join(workspace, 'package.json'), 'utf8'));
   for (const name of IMAGES) await host.publish(`rollcall/${name}`, version);
-  const home = join(await stage.folder(), 'home');
+  const home = join(await stage.directory(), 'home');
   await mkdir(home);
   // The package is assembled from the bundles that Nx has already built from the same sources.
-  const nx = await stage.folder();
+  const nx = await stage.directory();
   await cp(join(workspace, '.nx'), nx, { recursive: true });
   user = await Terminal.open(home, {
     HOME: home,
@@ -52,7 +52,7 @@ afterAll(() => stage?.close());
 
 /** Commits the workspace as it is to a new repository: it may be no repository itself, or another user's. */
 async function gitAddress(): Promise<string> {
-  const repository = await stage.folder();
+  const repository = await stage.directory();
   const git = `git --git-dir=${repository}/.git --work-tree=${workspace}`;
   await user.run(`git init --quiet ${repository}`);
   await user.run(`${git} add --all ${workspace}`);
@@ -73,7 +73,7 @@ async function serve(settings = ''): Promise<void> {
 }
 
 async function filesAtHome(): Promise<string[]> {
-  const entries = await readdir(user.folder, { recursive: true, withFileTypes: true });
+  const entries = await readdir(user.directory, { recursive: true, withFileTypes: true });
   return entries
     .filter((entry) => !entry.isDirectory())
     .map(({ name }) => name)

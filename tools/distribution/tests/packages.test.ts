@@ -21,7 +21,7 @@ const INSTALL_OPTIONS = ' --prefer-offline --no-audit --no-fund --ignore-scripts
 const own = randomLetters();
 let stage: Stage;
 let page: string;
-/** The folder with the tarballs. */
+/** The directory with the tarballs. */
 let packed: string;
 /** In the clone. */
 let clone: Terminal;
@@ -30,11 +30,11 @@ let consumer: Terminal;
 
 beforeAll(async () => {
   stage = await Stage.open('packages');
-  const folder = await stage.folder();
+  const directory = await stage.directory();
   page = await uniquePage();
-  packed = join(folder, 'packed');
+  packed = join(directory, 'packed');
   clone = await Terminal.open(await copyWorkspace(stage), { PACKED: packed });
-  consumer = await Terminal.open(join(folder, 'greeter'), { PACKED: packed });
+  consumer = await Terminal.open(join(directory, 'greeter'), { PACKED: packed });
 });
 afterAll(async () => {
   if (stage) await removeNamed(stage.docker, own);
@@ -89,19 +89,19 @@ describe('every package', () => {
 
   test('has a README and a license', async () => {
     const license = await readFile(join(workspace, 'LICENSE'), 'utf8');
-    const found = await problems(async ({ files, folder }) => {
+    const found = await problems(async ({ files, directory }) => {
       const missing = ['LICENSE', 'README.md', 'dist/index.js', 'dist/index.d.ts'].filter(
         (file) => !files.includes(file),
       );
-      const own = await readFile(join(folder, 'LICENSE'), 'utf8').catch(() => undefined);
+      const own = await readFile(join(directory, 'LICENSE'), 'utf8').catch(() => undefined);
       return own === license ? missing : [...missing, "LICENSE is not the workspace's"];
     });
     expect(found).toEqual({});
   });
 
   test('has exactly the sources and types that its entry points need', async () => {
-    const found = await problems(async ({ files, folder }) => {
-      const sources = await reachableSources(folder);
+    const found = await problems(async ({ files, directory }) => {
+      const sources = await reachableSources(directory);
       const types = sources
         .filter((path) => path.endsWith('.ts') && !path.endsWith('.d.ts'))
         .map((path) => path.replace(/\.ts$/, '.d.ts'));
@@ -116,8 +116,10 @@ describe('every package', () => {
   });
 
   test('depends on other packages of the same version', async () => {
-    const found = await problems(async ({ folder }) => {
-      const { version, dependencies = {} } = JSON.parse(await readFile(join(folder, 'package.json'), 'utf8'));
+    const found = await problems(async ({ directory }) => {
+      const { version, dependencies = {} } = JSON.parse(
+        await readFile(join(directory, 'package.json'), 'utf8'),
+      );
       const ours = Object.entries(dependencies).filter(([name]) => name.startsWith('@rollcall/'));
       return ours.filter(([, range]) => range !== version);
     });
@@ -127,7 +129,7 @@ describe('every package', () => {
 
 test("a workspace of the page's files is bundled, checked and built with the packages", async () => {
   for (const [path, text] of Object.entries(filesOf(page))) {
-    const file = join(consumer.folder, path);
+    const file = join(consumer.directory, path);
     await mkdir(dirname(file), { recursive: true });
     await writeFile(file, text);
   }

@@ -15,7 +15,7 @@ const IMAGE = 'os';
 const PROCESSOR = process.arch === 'x64' ? 'amd64' : process.arch;
 
 let stage: Stage;
-let folder: string;
+let directory: string;
 let env: Record<string, string>;
 /** The image in the registry, without a tag. */
 let published: string;
@@ -23,14 +23,14 @@ let version: string;
 
 beforeAll(async () => {
   stage = await Stage.open('publishing');
-  folder = await stage.folder();
+  directory = await stage.directory();
   const [docker, { host }] = await Promise.all([dockerCommand(), connectEngine({ workspace })]);
   const registry = await startRegistry(stage);
-  const programs = await bringSkopeo(stage, docker, folder, registry);
+  const programs = await bringSkopeo(stage, docker, directory, registry);
   const outer = outerEnvironment();
   const PATH = [programs, dirname(docker), outer['PATH']].join(delimiter);
   // What the scripts write for skopeo has to be where it can read it.
-  env = { ...outer, PATH, DOCKER_HOST: host, DOCKER_CONFIG: folder, TMPDIR: folder };
+  env = { ...outer, PATH, DOCKER_HOST: host, DOCKER_CONFIG: directory, TMPDIR: directory };
   published = `${registry}/rollcall/${IMAGE}`;
   version = JSON.parse(await readFile(join(workspace, 'package.json'), 'utf8')).version;
 
@@ -39,7 +39,7 @@ beforeAll(async () => {
     IMAGE_REGISTRY: registry,
     IMAGES: IMAGE,
     PROCESSORS: PROCESSOR,
-    IMAGE_SIGNING_KEY: await readFile(join(folder, 'release.private'), 'utf8'),
+    IMAGE_SIGNING_KEY: await readFile(join(directory, 'release.private'), 'utf8'),
     IMAGE_SIGNING_PASSWORD: 'release',
   };
   await run('.ci/push-images', [], settings);
@@ -57,21 +57,21 @@ async function run(command: string, args: readonly string[], more = {}): Promise
 
 /** Makes the key pair NAME.private and NAME.pub, with its name for a password. */
 async function makeKey(name: string): Promise<void> {
-  const password = join(folder, `${name}.password`);
+  const password = join(directory, `${name}.password`);
   await writeFile(password, name);
-  const prefix = join(folder, name);
+  const prefix = join(directory, name);
   await run('skopeo', ['generate-sigstore-key', '--output-prefix', prefix, '--passphrase-file', password]);
 }
 
-/** Copies what the registry has under a tag, if it is signed with this key. @returns the folder of the copy */
+/** Copies what the registry has under a tag, if it is signed with this key. @returns the directory of the copy */
 async function verified(tag: string, key = 'release'): Promise<string> {
-  const policy = join(folder, 'policy.json');
-  const trust = { type: 'sigstoreSigned', keyPath: join(folder, `${key}.pub`) };
+  const policy = join(directory, 'policy.json');
+  const trust = { type: 'sigstoreSigned', keyPath: join(directory, `${key}.pub`) };
   await writeFile(policy, JSON.stringify({ default: [trust] }));
-  const registries = join(folder, 'registries.d');
+  const registries = join(directory, 'registries.d');
   await mkdir(registries, { recursive: true });
   await writeFile(join(registries, 'all.yaml'), 'default-docker:\n  use-sigstore-attachments: true\n');
-  const copy = join(folder, `copy-${tag}`);
+  const copy = join(directory, `copy-${tag}`);
   const options = ['--policy', policy, '--registries.d', registries];
   await run('skopeo', [...options, 'copy', `docker://${published}:${tag}`, `dir:${copy}`]);
   return copy;

@@ -25,13 +25,13 @@ beforeAll(async () => {
   expect(await progressError(stage.docker, pushing)).toBeUndefined();
   for (const name of [built, app]) await stage.docker.getImage(name).remove();
   for (const name of [`${stage.id}-wrapped`, app]) stage.ownImage(name);
-  const directory = await stage.folder();
+  const directory = await stage.directory();
   user = await Terminal.open(directory, { DOCKER_CONFIG: directory });
 });
 afterEach(() => user.run(`rm -f config.json; docker rmi --force ${app}`));
 afterAll(() => stage?.close());
 
-const configure = (config: object) => writeFile(join(user.folder, 'config.json'), JSON.stringify(config));
+const configure = (config: object) => writeFile(join(user.directory, 'config.json'), JSON.stringify(config));
 
 /** Runs a command that needs the image. @returns its output and exit code */
 const wrap = (image = app) =>
@@ -56,7 +56,7 @@ test('a missing image is pulled with the credentials of `docker login`, and only
 test('a credential helper supplies the login', async () => {
   const response = JSON.stringify({ Username: LOGIN.username, Secret: LOGIN.password });
   const helper = `#!/bin/sh\ntest "$1 $(cat)" = "get ${registry}" && echo '${response}'\n`;
-  await writeFile(join(user.folder, 'docker-credential-test'), helper, { mode: 0o755 });
+  await writeFile(join(user.directory, 'docker-credential-test'), helper, { mode: 0o755 });
   await configure({ credsStore: 'absent', credHelpers: { [registry]: 'test' } });
   await expectPulled();
 });

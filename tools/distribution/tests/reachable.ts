@@ -11,7 +11,7 @@ const PROGRAMS = ['src/main.ts', 'src/compile.ts', 'src/collect.ts'];
  *
  * @returns paths relative to `src`
  */
-export async function reachableSources(folder: string): Promise<string[]> {
+export async function reachableSources(directory: string): Promise<string[]> {
   const seen = new Set<string>();
   const visit = async (path: string): Promise<void> => {
     if (seen.has(path)) return;
@@ -23,10 +23,10 @@ export async function reachableSources(folder: string): Promise<string[]> {
     seen.add(path);
     for (const [, target = ''] of text.matchAll(relativeImport)) await visit(join(dirname(path), target));
   };
-  const { exports } = JSON.parse(await readFile(join(folder, 'package.json'), 'utf8'));
+  const { exports } = JSON.parse(await readFile(join(directory, 'package.json'), 'utf8'));
   const modules = Object.values<Record<string, string>>(exports).flatMap(
     (module) => module['@rollcall/source'] ?? [],
   );
-  for (const entry of [...modules, ...PROGRAMS]) await visit(join(folder, entry));
-  return [...seen].map((path) => relative(join(folder, 'src'), path)).sort();
+  for (const entry of [...modules, ...PROGRAMS]) await visit(join(directory, entry));
+  return [...seen].map((path) => relative(join(directory, 'src'), path)).sort();
 }

@@ -16,7 +16,7 @@ afterAll(() => stage?.close());
 
 /** @returns the output. It goes to a file, as Nx exits before a pipe has its last lines. */
 async function dryRun(specifier: string): Promise<string> {
-  const output = join(await stage.folder(), 'output');
+  const output = join(await stage.directory(), 'output');
   await promisify(exec)(`npx nx release ${specifier} --dry-run --skip-publish > ${output} 2>&1`, {
     cwd: workspace,
     env: { ...outerEnvironment(), NX_TUI: 'false' },
@@ -31,13 +31,13 @@ test('a dry run gives every package, image and tool the same next version, and c
   const output = await dryRun('minor');
 
   const groups = ['packages', 'images', 'tools'];
-  const folders = await Promise.all(
+  const directories = await Promise.all(
     groups.map(async (group) =>
-      (await readdir(join(workspace, group))).map((folder) => `${group}/${folder}/package.json`),
+      (await readdir(join(workspace, group))).map((directory) => `${group}/${directory}/package.json`),
     ),
   );
   const updated = [...output.matchAll(/UPDATE (\S*package\.json) \[dry-run\]/g)].map(([, path]) => path);
-  expect(updated.sort(), output).toEqual([...folders.flat(), 'package.json'].sort());
+  expect(updated.sort(), output).toEqual([...directories.flat(), 'package.json'].sort());
   const versions = [...output.matchAll(/^\+ +"version": "(.+)"/gm)].map(([, version]) => version);
   expect([...new Set(versions)], output).toEqual([`${major}.${minor + 1}.0`]);
   expect(await readFile(manifest, 'utf8')).toBe(before);

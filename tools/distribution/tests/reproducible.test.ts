@@ -42,7 +42,7 @@ async function layersOf(image: string): Promise<string[]> {
 test.each<[name: string, what: string, steps: RegExp | undefined]>([
   ['os', 'packages are installed', undefined],
   ['runtime', 'programs are compiled and changed', /^RUN (?=\/build\/assemble)/gm],
-  ['base', 'users, folders and services are made', /^RUN /gm],
+  ['base', 'users, directories and services are made', /^RUN /gm],
   ['haproxy', 'a role is added', /^RUN (?!bring-package)/gm],
 ])('%s, where %s, has the same files at the same times when it is built again', async (name, _, steps) => {
   expect(await layersOf(await rebuild(name, steps))).toEqual(await layersOf(`rollcall/${name}`));

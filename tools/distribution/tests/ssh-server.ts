@@ -104,7 +104,7 @@ export async function untilListening(container: TestContainer): Promise<void> {
 
 /** @returns the directory of the `ssh` command */
 async function installClient(stage: Stage, container: TestContainer): Promise<string> {
-  const directory = await stage.folder();
+  const directory = await stage.directory();
   const at = (name: string) => join(directory, name);
   for (const { path, type, content, mode } of await entriesOf(
     await stage.docker.getContainer(container.id).getArchive({ path: '/client' }),

@@ -191,7 +191,7 @@ describe('the client', () => {
   });
 
   test('does not keep a process alive, and leaves no connection or file behind', async () => {
-    const TMPDIR = await stage.folder();
+    const TMPDIR = await stage.directory();
     const script = `import { findEngine } from '@rollcall/docker'; await (await findEngine()).docker.info();`;
     await run(process.execPath, ['--input-type=module', '-e', script], {
       cwd: workspace,

@@ -66,9 +66,9 @@ export class SwarmApp {
 
   static async open(stage: Stage, machines: SwarmMachines): Promise<SwarmApp> {
     const name = `swarm${randomLetters()}`;
-    const dockerConfig = await stage.folder();
+    const dockerConfig = await stage.directory();
     await symlink(dirname(await dockerTool('docker-compose')), join(dockerConfig, 'cli-plugins'));
-    const terminal = await Terminal.withCli(await stage.folder(), {
+    const terminal = await Terminal.withCli(await stage.directory(), {
       DOCKER_CONFIG: dockerConfig,
       COMPOSE_PROJECT_NAME: name,
       PATH: [machines.bin, outerEnvironment()['PATH'], dirname(await dockerCommand())].join(delimiter),
@@ -136,7 +136,7 @@ export class SwarmApp {
       .run('echo $$ > pid; exec rollcall deploy --ready-limit 600')
       .catch(() => undefined);
     await until('the moment to interrupt the deploy', condition);
-    process.kill(Number(await readFile(join(this.#terminal.folder, 'pid'), 'utf8')), signal);
+    process.kill(Number(await readFile(join(this.#terminal.directory, 'pid'), 'utf8')), signal);
     await running;
   }
 
@@ -151,7 +151,7 @@ export class SwarmApp {
   }
 
   async #write(file: string, text: string): Promise<void> {
-    await writeFile(join(this.#terminal.folder, file), text);
+    await writeFile(join(this.#terminal.directory, file), text);
   }
 }
 

@@ -394,7 +394,7 @@ test("a host that has missed the balancers' image refuses clients until the next
 });
 
 test('with a private registry, a deploy needs no connection to the other hosts', async () => {
-  const [image, storage] = await Promise.all([hostImage(stage), stage.folder()]);
+  const [image, storage] = await Promise.all([hostImage(stage), stage.directory()]);
   // A registry needs no certificate on loopback, so each host gets a front for the same storage.
   const startRegistry = ({ engine }: Machine) =>
     stage.run({

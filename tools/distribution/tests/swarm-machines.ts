@@ -70,13 +70,13 @@ export class SwarmMachines {
       newestEngineOptions(stage),
       hostImage(stage),
       stage.network(),
-      stage.folder(),
+      stage.directory(),
     ]);
     const shared = `${sockets}:${SOCKETS}`;
     const start = async (name: string) => {
       const engine = await NestedEngine.start(stage, {
         ...options,
-        ...(isPersistent && { dataDirectory: await stage.folder() }),
+        ...(isPersistent && { dataDirectory: await stage.directory() }),
         network,
         hostname: name,
         aliases: [`${name}.rollcall.test`],

@@ -10,34 +10,37 @@ import { workspace } from './packed.ts';
 /** For a busy machine; a command that hangs ends here. */
 const LIMIT_MS = 900_000;
 
-/** Runs a page's commands in a folder, as a user types them into a terminal. */
+/** Runs a page's commands in a directory, as a user types them into a terminal. */
 export class Terminal {
-  readonly folder: string;
+  readonly directory: string;
   /** Every line that was run. */
   readonly typed: string[] = [];
   readonly #environment: Record<string, string>;
 
   /** @param environment added to a terminal's environment and the engine of the tests */
-  static async open(folder: string, environment: Readonly<Record<string, string>> = {}): Promise<Terminal> {
+  static async open(
+    directory: string,
+    environment: Readonly<Record<string, string>> = {},
+  ): Promise<Terminal> {
     const [docker, { host }] = await Promise.all([dockerCommand(), connectEngine({ workspace })]);
     const outer = outerEnvironment();
     const PATH = [outer['PATH'], dirname(docker)].join(delimiter);
-    return new Terminal(folder, { ...outer, PATH, DOCKER_HOST: host, ...environment });
+    return new Terminal(directory, { ...outer, PATH, DOCKER_HOST: host, ...environment });
   }
 
   /** Like `open`, with the workspace's `rollcall` on the PATH, as after a global install. */
   static async withCli(
-    folder: string,
+    directory: string,
     environment: Readonly<Record<string, string>> = {},
   ): Promise<Terminal> {
-    const terminal = await Terminal.open(folder, environment);
+    const terminal = await Terminal.open(directory, environment);
     const variables = terminal.#environment;
     variables['PATH'] = [join(workspace, 'node_modules/.bin'), variables['PATH']].join(delimiter);
     return terminal;
   }
 
-  private constructor(folder: string, environment: Readonly<Record<string, string>>) {
-    this.folder = folder;
+  private constructor(directory: string, environment: Readonly<Record<string, string>>) {
+    this.directory = directory;
     this.#environment = { ...environment };
   }
 
@@ -72,7 +75,7 @@ export class Terminal {
 
   async #shell(line: string): Promise<string> {
     const { stdout } = await promisify(exec)(line, {
-      cwd: this.folder,
+      cwd: this.directory,
       env: this.#environment,
       maxBuffer: 64 * 1024 * 1024,
       timeout: LIMIT_MS,

@@ -17,7 +17,7 @@ const DOWNLOADS = 'images/runtime/dist';
  * @returns the directory
  */
 export async function copyWorkspace(stage: Stage): Promise<string> {
-  const directory = await stage.folder();
+  const directory = await stage.directory();
   const paths = await pathsIn('.');
   await promisify(execFile)('cp', ['--archive', '--parents', ...paths, directory], { cwd: workspace });
   return directory;

@@ -4,11 +4,11 @@ import { clusterOf, cookieFor, untilInService } from './cluster.ts';
 import { expectLossless, loadWhile } from './load.ts';
 import { serviceExits, untilRecovered, untilSeen } from './recovery.ts';
 
-/** The folders that a balancer writes to, except `/run`. */
-const FOLDERS = ['/nodes', '/usr/local/etc/haproxy'];
+/** The directories that a balancer writes to, except `/run`. */
+const DIRECTORIES = ['/nodes', '/usr/local/etc/haproxy'];
 
 const running = clusterOf('resource-faults', async (cluster) => {
-  const small = Object.fromEntries(FOLDERS.map((folder) => [folder, 'mode=1777,size=256k']));
+  const small = Object.fromEntries(DIRECTORIES.map((directory) => [directory, 'mode=1777,size=256k']));
   const [ha, s1, s2] = await Promise.all([
     // The least that HAProxy starts with is 251.
     cluster.balancer('ha', {
@@ -69,7 +69,8 @@ it('a paused balancer answers when it continues', async () => {
 
 it('nodes join and leave while a balancer cannot write files, which follow when there is room', async () => {
   const { cluster, ha } = running();
-  for (const folder of FOLDERS) await ha.container.exec(['sh', '-c', `cat /dev/zero > ${folder}/.filler`]);
+  for (const directory of DIRECTORIES)
+    await ha.container.exec(['sh', '-c', `cat /dev/zero > ${directory}/.filler`]);
 
   const [s3, s4] = await Promise.all([cluster.web('s3'), cluster.web('s4')]);
   await until('s3 and s4 to serve', async () => (await ha.answering(4)).join() === 's1,s2,s3,s4');
@@ -79,7 +80,7 @@ it('nodes join and leave while a balancer cannot write files, which follow when 
   expectLossless(await loadWhile([ha], () => s3.container.stop()));
   expect(await ha.configured()).toEqual(['s1', 's2']);
 
-  for (const folder of FOLDERS) await ha.container.exec(['rm', `${folder}/.filler`]);
+  for (const directory of DIRECTORIES) await ha.container.exec(['rm', `${directory}/.filler`]);
   await untilInService(ha, ['s1', 's2', 's4']);
   expect(await s4.container.stop()).toBe(0);
   await until('the problem to be gone', async () => (await ha.status())?.problem === undefined);

@@ -2,10 +2,10 @@ import { spawn } from 'node:child_process';
 import { access, constants } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
 
-// npm scripts and sudo often run without the folders of system commands.
+// npm scripts and sudo often run without the directories of system commands.
 const path = [...(process.env['PATH'] ?? '').split(':'), '/usr/sbin', '/usr/bin', '/sbin', '/bin'];
 
-/** The environment of system commands: PATH with the sbin folders, messages in English. */
+/** The environment of system commands: PATH with the sbin directories, messages in English. */
 export function commandEnvironment(): NodeJS.ProcessEnv {
   return { ...process.env, PATH: path.join(':'), LC_ALL: 'C' };
 }
@@ -16,8 +16,8 @@ export async function hasCommand(name: string): Promise<boolean> {
 
 /** The path of a command; undefined when it is missing. */
 export async function findCommand(name: string): Promise<string | undefined> {
-  for (const folder of path.filter(Boolean)) {
-    if (await isExecutable(`${folder}/${name}`)) return `${folder}/${name}`;
+  for (const directory of path.filter(Boolean)) {
+    if (await isExecutable(`${directory}/${name}`)) return `${directory}/${name}`;
   }
   return undefined;
 }

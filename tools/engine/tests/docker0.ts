@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { hasEnded, tryIp } from './killed-runs.ts';
 
-const folder = '/sys/class/net/docker0';
+const directory = '/sys/class/net/docker0';
 const mark = 'rollcall-test-';
 
 /** The default bridge of this machine's Docker. Without one, a substitute until `close`. */
@@ -31,6 +31,6 @@ export class Docker0 {
   }
 
   #read(file: string): string | undefined {
-    return existsSync(folder) ? readFileSync(`${folder}/${file}`, 'utf8').trim() : undefined;
+    return existsSync(directory) ? readFileSync(`${directory}/${file}`, 'utf8').trim() : undefined;
   }
 }

@@ -3,8 +3,8 @@ import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { removePrivateEngine } from '../src/index.ts';
 
-/** Not the tests' temporary folder, which is removed after them: an engine may survive a killed test run. */
-const folder = '/tmp';
+/** Not the tests' temporary directory, which is removed after them: an engine may survive a killed test run. */
+const directory = '/tmp';
 const prefix = 'rollcall-engine-test-';
 
 /** Whether the process with this ID has ended. */
@@ -12,17 +12,17 @@ export function hasEnded(pid: string | undefined): boolean {
   return pid !== undefined && !existsSync(`/proc/${pid}`);
 }
 
-/** Makes a folder for workspaces, with this process's ID in its name. */
+/** Makes a directory for workspaces, with this process's ID in its name. */
 export function makeRoot(): string {
-  return mkdtempSync(join(folder, `${prefix}${process.pid}-`));
+  return mkdtempSync(join(directory, `${prefix}${process.pid}-`));
 }
 
-/** Removes the private engines and folders of test runs that were killed. */
+/** Removes the private engines and directories of test runs that were killed. */
 export async function removeRootsOfKilledRuns(): Promise<void> {
-  for (const name of readdirSync(folder)) {
+  for (const name of readdirSync(directory)) {
     const pid = name.startsWith(prefix) ? name.slice(prefix.length).split('-')[0] : undefined;
     if (!hasEnded(pid)) continue;
-    const root = join(folder, name);
+    const root = join(directory, name);
     for (const workspace of readdirSync(root))
       await removePrivateEngine({ workspace: join(root, workspace) });
     rmSync(root, { recursive: true, force: true });

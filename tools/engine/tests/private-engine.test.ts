@@ -127,7 +127,7 @@ describe.skipIf(!canRunPrivateEngines)('a private engine', () => {
     neighbour = join(root, 'neighbour');
     // Longer than the path of a unix socket can be.
     workspace = join(root, 'deep'.repeat(30));
-    for (const folder of [neighbour, workspace]) mkdirSync(folder);
+    for (const directory of [neighbour, workspace]) mkdirSync(directory);
     identity = identityOf(workspace);
     docker0.open();
     await otherMachine.open();
@@ -316,7 +316,7 @@ describe.skipIf(!canRunPrivateEngines)('a private engine', () => {
     await start();
     await stopPrivateEngine({ workspace });
     rmSync(identity.dataRoot, { recursive: true });
-    writeFileSync(identity.dataRoot, 'not a folder');
+    writeFileSync(identity.dataRoot, 'not a directory');
     await expect(start()).rejects.toMatchObject({
       code: 'START_FAILED',
       message: expect.stringContaining(identity.logFile),

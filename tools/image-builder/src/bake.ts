@@ -27,7 +27,7 @@ interface BakeFile {
 /**
  * The images of a workspace for bake. Platforms, attestations and outputs are `_image`'s, in docker-bake.hcl.
  *
- * @param contexts the folder that has a build context for each, by the image's name
+ * @param contexts the directory that has a build context for each, by the image's name
  */
 function bakeFile(projects: readonly ImageProject[], contexts: string): BakeFile {
   const targets = projects.map((project): [string, BakeTarget] => {
@@ -50,38 +50,38 @@ function bakeFile(projects: readonly ImageProject[], contexts: string): BakeFile
   };
 }
 
-/** The bottom of the family has no folder here: whoever publishes has Debian's own image. */
+/** The bottom of the family has no directory here: whoever publishes has Debian's own image. */
 function sourceOf(from: string): string {
   if (isDebian(from)) return `docker-image://debian:${from.split(':')[1]}-slim`;
   return `target:${basename(from.replace(/:latest$/, ''))}`;
 }
 
 /**
- * Writes what `docker buildx bake` needs into `.rollcall/bake`: a build context for each folder in `images/`, and
+ * Writes what `docker buildx bake` needs into `.rollcall/bake`: a build context for each directory in `images/`, and
  * `images.json`, the targets.
  *
  * @returns the path of `images.json`
  * @throws ImageBuilderError PROJECT_INVALID, PACKAGE_NOT_BUILT
  */
 export async function writeBakeFile(workspace: string): Promise<string> {
-  const folder = join('.rollcall', 'bake');
+  const directory = join('.rollcall', 'bake');
   const names = (await readdir(join(workspace, 'images'))).sort();
   const projects = await Promise.all(names.map((name) => readImageProject(join(workspace, 'images', name))));
-  await rm(join(workspace, folder), { recursive: true, force: true });
+  await rm(join(workspace, directory), { recursive: true, force: true });
   for (const project of projects) {
-    await writeContext(join(workspace, folder, basename(project.tag)), await makeContext(project, CPUS));
+    await writeContext(join(workspace, directory, basename(project.tag)), await makeContext(project, CPUS));
   }
   const revision = await revisionOf(workspace);
-  const file = bakeFile(projects, folder);
+  const file = bakeFile(projects, directory);
   for (const target of Object.values(file.target)) target.labels = { ...target.labels, ...revision };
-  const path = join(folder, 'images.json');
+  const path = join(directory, 'images.json');
   await writeFile(join(workspace, path), `${JSON.stringify(file, undefined, 2)}\n`);
   return path;
 }
 
-async function writeContext(folder: string, context: ReadonlyMap<string, ContextFile>): Promise<void> {
+async function writeContext(directory: string, context: ReadonlyMap<string, ContextFile>): Promise<void> {
   for (const [name, { content, mode }] of context) {
-    const path = join(folder, name);
+    const path = join(directory, name);
     await mkdir(dirname(path), { recursive: true });
     await writeFile(path, content);
     await chmod(path, mode);

@@ -8,12 +8,12 @@ import { spdxDocument } from './spdx.ts';
 /**
  * What is in an image as the engine has it: Debian's packages and those from npm.
  *
- * @param folder the image's project
+ * @param directory the image's project
  * @returns an SPDX 2.3 document
  * @throws ImageBuilderError IMAGE_MISSING, PACKAGE_NOT_BUILT
  */
-export async function billOfMaterials(engine: Engine, folder: string): Promise<object> {
-  const project = await readImageProject(folder);
+export async function billOfMaterials(engine: Engine, directory: string): Promise<object> {
+  const project = await readImageProject(directory);
   const { tag, package: manifest } = project;
   const image = await findImage(engine, tag);
   if (!image) {

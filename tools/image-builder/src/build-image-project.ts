@@ -15,17 +15,17 @@ import { revisionOf } from './revision.ts';
 /**
  * Makes sure that the engine has the image of a project as it is in the working tree, tagged `rollcall/<name>:latest`.
  *
- * @param folder the project's folder: `Dockerfile`, `package.json`, `rootfs/`
+ * @param directory the project's directory: `Dockerfile`, `package.json`, `rootfs/`
  * @param progress gets a line for each step of a build and for what takes long before it
  * @throws ImageBuilderError
  * @throws ImageError BUILD_FAILED with the failing step's output
  */
 export async function buildImageProject(
   engine: Engine,
-  folder: string,
+  directory: string,
   { progress = () => {} }: { progress?: (line: string) => void } = {},
 ): Promise<BuiltImage> {
-  const project = await readImageProject(folder);
+  const project = await readImageProject(directory);
   const source = await sourceOf(project, await makeContext(project));
   return await buildSource(engine, source, { progress, debian: ensureDebian }).catch((error: unknown) => {
     if (!(error instanceof ImageError && error.code === 'PARENT_MISSING')) throw error;
@@ -39,8 +39,8 @@ export async function sourceOf(
   project: ImageProject,
   context: ReadonlyMap<string, ContextFile>,
 ): Promise<ImageSource> {
-  const { tag, folder } = project;
-  return { tag, context, labels: describingLabels(project), revision: await revisionOf(folder) };
+  const { tag, directory } = project;
+  return { tag, context, labels: describingLabels(project), revision: await revisionOf(directory) };
 }
 
 /** What the image descends from, where that is an image: `scratch` is none. */

@@ -17,17 +17,17 @@ afterEach(() => workspace.remove());
 async function runFrom(files: Map<string, ContextFile>, entry: string): Promise<string> {
   const image = await TestWorkspace.make();
   try {
-    const folder = image.folderOf('@rollcall/it');
+    const directory = image.directoryOf('@rollcall/it');
     for (const [path, { content }] of files) {
-      await mkdir(dirname(join(folder, path)), { recursive: true });
-      await writeFile(join(folder, path), content);
+      await mkdir(dirname(join(directory, path)), { recursive: true });
+      await writeFile(join(directory, path), content);
     }
     await image.add(
       '@rollcall/neighbour',
       { exports: './index.js' },
       { 'index.js': "export default 'the image';" },
     );
-    return (await promisify(execFile)(process.execPath, [join(folder, entry)])).stdout;
+    return (await promisify(execFile)(process.execPath, [join(directory, entry)])).stdout;
   } finally {
     await image.remove();
   }
@@ -43,7 +43,7 @@ const neighbour = [
 
 test('a module has its npm packages inside and imports its neighbours', async () => {
   await workspace.add('legacy', { type: 'commonjs' }, legacy);
-  const folder = await workspace.add(
+  const directory = await workspace.add(
     '@rollcall/it',
     {},
     {
@@ -51,11 +51,11 @@ test('a module has its npm packages inside and imports its neighbours', async ()
         "import { separator } from 'legacy'; import from from '@rollcall/neighbour'; console.log(separator, from);",
     },
   );
-  expect(await runFrom(await bundleModule(folder), 'dist/index.js')).toBe('/ the image\n');
+  expect(await runFrom(await bundleModule(directory), 'dist/index.js')).toBe('/ the image\n');
 });
 
 test('entry points of a module share what they have in common', async () => {
-  const folder = await workspace.add(
+  const directory = await workspace.add(
     '@rollcall/it',
     {},
     {
@@ -65,11 +65,11 @@ test('entry points of a module share what they have in common', async () => {
         "import { state } from './index.js'; import { state as same } from './chunks/state.js'; console.log(state === same);",
     },
   );
-  expect(await runFrom(await bundleModule(folder), 'dist/main.js')).toBe('true\n');
+  expect(await runFrom(await bundleModule(directory), 'dist/main.js')).toBe('true\n');
 });
 
 test('all entry points of a module can be imported by name', async () => {
-  const folder = await workspace.add(
+  const directory = await workspace.add(
     '@rollcall/it',
     {},
     {
@@ -79,25 +79,25 @@ test('all entry points of a module can be imported by name', async () => {
         "import index from '@rollcall/it'; import files from '@rollcall/it/files'; console.log(index, files);",
     },
   );
-  expect(await runFrom(await bundleModule(folder), 'dist/main.js')).toBe('index files\n');
+  expect(await runFrom(await bundleModule(directory), 'dist/main.js')).toBe('index files\n');
 });
 
 test('a role leaves out the modules that the image has, and nothing else', async () => {
   await workspace.add(...neighbour);
-  const folder = await workspace.add(
+  const directory = await workspace.add(
     '@rollcall/it',
     {},
     {
       'dist/index.js': "import from from '@rollcall/neighbour'; console.log(from);",
     },
   );
-  expect(await runFrom(await bundleRole(folder, ['@rollcall/neighbour']), 'index.js')).toBe('the image\n');
-  expect(await runFrom(await bundleRole(folder, []), 'index.js')).toBe('bundled\n');
+  expect(await runFrom(await bundleRole(directory, ['@rollcall/neighbour']), 'index.js')).toBe('the image\n');
+  expect(await runFrom(await bundleRole(directory, []), 'index.js')).toBe('bundled\n');
 });
 
 test('a package that was not built is refused with what to do', async () => {
-  const folder = await workspace.add('@rollcall/it', {});
-  await expect(bundleModule(folder)).rejects.toMatchObject({
+  const directory = await workspace.add('@rollcall/it', {});
+  await expect(bundleModule(directory)).rejects.toMatchObject({
     code: 'PACKAGE_NOT_BUILT',
     message: '@rollcall/it has no dist/index.js. Build it first: npx nx build @rollcall/it',
   });

@@ -15,11 +15,11 @@ type Files = Map<string, ContextFile>;
  * @returns `package.json` and `dist/*.js`
  * @throws ImageBuilderError PACKAGE_NOT_BUILT
  */
-export async function bundleModule(folder: string): Promise<Files> {
-  const { name, version, license } = await readPackageJson(folder);
+export async function bundleModule(directory: string): Promise<Files> {
+  const { name, version, license } = await readPackageJson(directory);
   const exports = { '.': './dist/index.js', './*': './dist/*.js' };
   const manifest = { name, version, license, type: 'module', exports };
-  const entryPoints = await builtEntryPoints(folder, name);
+  const entryPoints = await builtEntryPoints(directory, name);
   return new Map([
     ...jsonFile('package.json', manifest),
     ...(await bundle(entryPoints, ['@rollcall/*'], 'dist')),
@@ -32,32 +32,36 @@ export async function bundleModule(folder: string): Promise<Files> {
  * @returns `package.json` and `index.js`
  * @throws ImageBuilderError PACKAGE_NOT_BUILT
  */
-export async function bundleRole(folder: string, modules: readonly string[]): Promise<Files> {
-  const { name, version, license } = await readPackageJson(folder);
-  const entryPoints = (await builtEntryPoints(folder, name)).filter((path) => basename(path) === 'index.js');
+export async function bundleRole(directory: string, modules: readonly string[]): Promise<Files> {
+  const { name, version, license } = await readPackageJson(directory);
+  const entryPoints = (await builtEntryPoints(directory, name)).filter(
+    (path) => basename(path) === 'index.js',
+  );
   const manifest = { name, version, license, type: 'module' };
   return new Map([...jsonFile('package.json', manifest), ...(await bundle(entryPoints, modules, '.'))]);
 }
 
 /**
- * The built program `main.js` of a package, to run by itself: with all that it needs inside, in files of one folder.
+ * The built program `main.js` of a package, to run by itself: with all that it needs inside, in files of one directory.
  *
  * @throws ImageBuilderError PACKAGE_NOT_BUILT
  */
-export async function bundleProgram(folder: string): Promise<Files> {
-  const { name } = await readPackageJson(folder);
-  const entryPoints = (await builtEntryPoints(folder, name)).filter((path) => basename(path) === 'main.js');
+export async function bundleProgram(directory: string): Promise<Files> {
+  const { name } = await readPackageJson(directory);
+  const entryPoints = (await builtEntryPoints(directory, name)).filter(
+    (path) => basename(path) === 'main.js',
+  );
   return await bundle(entryPoints, [], '.', {
     plugins: [plainBuiltins, leanDockerClient],
     chunkNames: '[name]-[hash]',
     // What CommonJS packages have, and ES modules do not.
-    define: { __dirname: 'programFolder' },
-    banner: { js: `${requireBanner} const programFolder = import.meta.dirname;` },
+    define: { __dirname: 'programDirectory' },
+    banner: { js: `${requireBanner} const programDirectory = import.meta.dirname;` },
   });
 }
 
-async function builtEntryPoints(folder: string, name: string): Promise<string[]> {
-  const dist = join(folder, 'dist');
+async function builtEntryPoints(directory: string, name: string): Promise<string[]> {
+  const dist = join(directory, 'dist');
   const built = (await readdir(dist).catch(() => [])).filter((file) => file.endsWith('.js')).sort();
   if (built.includes('index.js')) return built.map((file) => join(dist, file));
   throw new ImageBuilderError(
@@ -106,9 +110,9 @@ async function bundle(
  * @returns absolute paths
  * @throws ImageBuilderError PACKAGE_NOT_BUILT
  */
-export async function filesInside(folder: string, external: readonly string[]): Promise<string[]> {
-  const { name } = await readPackageJson(folder);
-  const options = optionsFor(await builtEntryPoints(folder, name), external);
+export async function filesInside(directory: string, external: readonly string[]): Promise<string[]> {
+  const { name } = await readPackageJson(directory);
+  const options = optionsFor(await builtEntryPoints(directory, name), external);
   const { build } = await import('esbuild');
   const { metafile } = await build({ ...options, metafile: true });
   return Object.keys(metafile.inputs)

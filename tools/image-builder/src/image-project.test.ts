@@ -15,16 +15,16 @@ beforeEach(async () => {
 afterEach(() => workspace.remove());
 
 test("an image's name comes from its package's", async () => {
-  expect((await readImageProject(workspace.folderOf('@rollcall/base-image'))).tag).toBe('rollcall/base');
+  expect((await readImageProject(workspace.directoryOf('@rollcall/base-image'))).tag).toBe('rollcall/base');
 });
 
 test('dependencies are parents, modules or the role, by their names', async () => {
-  const folder = await workspace.add(
+  const directory = await workspace.add(
     '@rollcall/nginx-image',
     { dependencies: ['@rollcall/base-image', '@rollcall/nginx-handler', '@rollcall/nginx-logs'] },
     { Dockerfile: 'FROM rollcall/os AS packages\nFROM rollcall/base' },
   );
-  const project = await readImageProject(folder);
+  const project = await readImageProject(directory);
   expect(project).toMatchObject({ role: '@rollcall/nginx-handler', modules: ['@rollcall/nginx-logs'] });
   expect(project.below.map(({ tag, modules }) => [tag, modules])).toEqual([
     ['rollcall/base', ['@rollcall/handler', '@rollcall/membership']],
@@ -33,8 +33,8 @@ test('dependencies are parents, modules or the role, by their names', async () =
 });
 
 test('a parent that Nx would not build first is refused', async () => {
-  const folder = await workspace.add('@rollcall/x-image', {}, { Dockerfile: 'FROM rollcall/base:latest' });
-  await expect(readImageProject(folder)).rejects.toMatchObject({
+  const directory = await workspace.add('@rollcall/x-image', {}, { Dockerfile: 'FROM rollcall/base:latest' });
+  await expect(readImageProject(directory)).rejects.toMatchObject({
     code: 'PROJECT_INVALID',
     message: expect.stringContaining('Add @rollcall/base-image to the dependencies'),
   });
@@ -42,16 +42,20 @@ test('a parent that Nx would not build first is refused', async () => {
 
 test('a second role is refused', async () => {
   const dependencies = ['@rollcall/a-handler', '@rollcall/b-handler'];
-  const folder = await workspace.add('@rollcall/x-image', { dependencies }, { Dockerfile: 'FROM scratch' });
-  await expect(readImageProject(folder)).rejects.toMatchObject({
+  const directory = await workspace.add(
+    '@rollcall/x-image',
+    { dependencies },
+    { Dockerfile: 'FROM scratch' },
+  );
+  await expect(readImageProject(directory)).rejects.toMatchObject({
     code: 'PROJECT_INVALID',
     message: expect.stringContaining('an image has one role'),
   });
 });
 
 test('a package that is not called an image is refused', async () => {
-  const folder = await workspace.add('@rollcall/x', {}, { Dockerfile: 'FROM scratch' });
-  await expect(readImageProject(folder)).rejects.toMatchObject({
+  const directory = await workspace.add('@rollcall/x', {}, { Dockerfile: 'FROM scratch' });
+  await expect(readImageProject(directory)).rejects.toMatchObject({
     code: 'PROJECT_INVALID',
     message: expect.stringContaining('Use @rollcall/<name>-image'),
   });

@@ -4,10 +4,10 @@ import { basename, dirname, join } from 'node:path';
 import { imagesNamedByFrom, isDebian, isOurs } from '@rollcall/images';
 import { ImageBuilderError } from './errors.ts';
 
-/** A folder with a Dockerfile and a package.json: what it makes, and from what. */
+/** A directory with a Dockerfile and a package.json: what it makes, and from what. */
 export interface ImageProject {
   /** Absolute. */
-  folder: string;
+  directory: string;
   /** `rollcall/<name>`, without `:latest`. */
   tag: string;
   package: PackageJson;
@@ -31,16 +31,18 @@ export interface PackageJson {
 }
 
 /** @throws ImageBuilderError PROJECT_INVALID where package.json and Dockerfile do not make an image, or disagree. */
-export async function readImageProject(folder: string): Promise<ImageProject> {
-  const manifest = await readPackageJson(folder);
-  const dockerfile = await readFile(join(folder, 'Dockerfile'), 'utf8');
+export async function readImageProject(directory: string): Promise<ImageProject> {
+  const manifest = await readPackageJson(directory);
+  const dockerfile = await readFile(join(directory, 'Dockerfile'), 'utf8');
   const uses = sortDependencies(manifest);
-  const parents = await Promise.all(uses.images.map((image) => readImageProject(folderOf(image, folder))));
+  const parents = await Promise.all(
+    uses.images.map((image) => readImageProject(directoryOf(image, directory))),
+  );
   const below = parents.flatMap((parent) => [parent, ...parent.below]);
   const from = imagesNamedByFrom(dockerfile);
   for (const image of from) checkOrder(image, below, manifest);
   return {
-    folder,
+    directory,
     tag: tagOf(manifest),
     package: manifest,
     dockerfile,
@@ -51,13 +53,13 @@ export async function readImageProject(folder: string): Promise<ImageProject> {
   };
 }
 
-/** Where a dependency of the package in `folder` lies. */
-export function folderOf(name: string, folder: string): string {
-  return dirname(createRequire(join(folder, 'package.json')).resolve(`${name}/package.json`));
+/** Where a dependency of the package in `directory` lies. */
+export function directoryOf(name: string, directory: string): string {
+  return dirname(createRequire(join(directory, 'package.json')).resolve(`${name}/package.json`));
 }
 
-export async function readPackageJson(folder: string): Promise<PackageJson> {
-  return JSON.parse(await readFile(join(folder, 'package.json'), 'utf8'));
+export async function readPackageJson(directory: string): Promise<PackageJson> {
+  return JSON.parse(await readFile(join(directory, 'package.json'), 'utf8'));
 }
 
 function tagOf({ name }: PackageJson): string {

@@ -10,16 +10,16 @@ import { writeProgram } from './program.ts';
  * Writes the package `rollcall` into `dist`: the command with all that it needs, and what the images are built from. It
  * has neither dependencies nor scripts.
  *
- * @returns its folder
+ * @returns its directory
  * @throws ImageBuilderError PACKAGE_NOT_BUILT, PROJECT_INVALID
  */
 export async function writeInstallable(workspace: string): Promise<string> {
-  const folder = join(workspace, 'dist');
-  await writeProgram(workspace, folder);
-  await writeSources(join(folder, 'image-sources'), await sourcesIn(workspace));
-  for (const file of ['LICENSE', 'README.md']) await cp(join(workspace, file), join(folder, file));
-  await writeFile(join(folder, 'package.json'), await manifestFor(workspace));
-  return folder;
+  const directory = join(workspace, 'dist');
+  await writeProgram(workspace, directory);
+  await writeSources(join(directory, 'image-sources'), await sourcesIn(workspace));
+  for (const file of ['LICENSE', 'README.md']) await cp(join(workspace, file), join(directory, file));
+  await writeFile(join(directory, 'package.json'), await manifestFor(workspace));
+  return directory;
 }
 
 async function sourcesIn(workspace: string): Promise<Awaited<ReturnType<typeof sourceOf>>[]> {

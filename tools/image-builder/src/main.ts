@@ -4,7 +4,7 @@
  * - `node dist/main.js bake` writes what `docker buildx bake` needs.
  * - `node dist/main.js program` bundles the `rollcall` command for `packages/cli/bin`.
  * - `node dist/main.js installable` writes the package `rollcall` into `dist`.
- * - `node dist/main.js sbom images/<name>` prints what is in this image, as the engine has it, in SPDX. With a folder
+ * - `node dist/main.js sbom images/<name>` prints what is in this image, as the engine has it, in SPDX. With a directory
  *   after it, it writes that for a registry.
  */
 import { resolve } from 'node:path';
@@ -16,16 +16,16 @@ import { buildImageProject } from './build-image-project.ts';
 import { ImageBuilderError } from './errors.ts';
 import { writeInstallable } from './installable.ts';
 import { writeProgram } from './program.ts';
-import { writeForRegistry } from './registry-folder.ts';
+import { writeForRegistry } from './registry-directory.ts';
 
 const say = (line: string) => process.stdout.write(`${line}\n`);
 
 try {
-  const [what = '.', folder = '.', registryFolder] = process.argv.slice(2);
+  const [what = '.', directory = '.', registryDirectory] = process.argv.slice(2);
   if (what === 'bake') say(await writeBakeFile(process.cwd()));
   else if (what === 'program') await writeProgram(process.cwd(), resolve('packages/cli/dist/program'));
   else if (what === 'installable') say(await writeInstallable(process.cwd()));
-  else if (what === 'sbom') await sbom(resolve(folder), registryFolder);
+  else if (what === 'sbom') await sbom(resolve(directory), registryDirectory);
   else await build(resolve(what));
 } catch (error) {
   const isExpected = [EngineError, ImageBuilderError, ImageError].some((kind) => error instanceof kind);
@@ -34,17 +34,17 @@ try {
   process.exitCode = 1;
 }
 
-async function sbom(folder: string, registryFolder: string | undefined): Promise<void> {
+async function sbom(directory: string, registryDirectory: string | undefined): Promise<void> {
   const engine = await connectEngine({ workspace: process.cwd() });
-  const document = JSON.stringify(await billOfMaterials(engine, folder), undefined, 2);
-  if (registryFolder === undefined) say(document);
-  else await writeForRegistry(registryFolder, document);
+  const document = JSON.stringify(await billOfMaterials(engine, directory), undefined, 2);
+  if (registryDirectory === undefined) say(document);
+  else await writeForRegistry(registryDirectory, document);
 }
 
-async function build(folder: string): Promise<void> {
+async function build(directory: string): Promise<void> {
   const started = performance.now();
   const engine = await ensureEngine({ workspace: process.cwd(), progress: say });
-  const { tag, size, built } = await buildImageProject(engine, folder, { progress: say });
+  const { tag, size, built } = await buildImageProject(engine, directory, { progress: say });
   const seconds = ((performance.now() - started) / 1000).toFixed(1);
   say(`${tag} ${built ? `built in ${seconds} s` : 'is up to date'}, ${Math.round(size / 1e6)} MB`);
 }

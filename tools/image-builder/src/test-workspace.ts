@@ -2,19 +2,19 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
-/** A folder of packages for tests: each lies where another one's imports find it. */
+/** A directory of packages for tests: each lies where another one's imports find it. */
 export class TestWorkspace {
-  readonly #folder: string;
+  readonly #directory: string;
 
-  private constructor(folder: string) {
-    this.#folder = folder;
+  private constructor(directory: string) {
+    this.#directory = directory;
   }
 
   static async make(): Promise<TestWorkspace> {
     return new TestWorkspace(await mkdtemp(join(tmpdir(), 'rollcall-')));
   }
 
-  /** Writes a package's package.json and the given files. @returns its folder */
+  /** Writes a package's package.json and the given files. @returns its directory */
   async add(
     name: string,
     { dependencies = [], ...manifest }: { dependencies?: string[]; [field: string]: unknown },
@@ -29,19 +29,19 @@ export class TestWorkspace {
       dependencies: Object.fromEntries(dependencies.map((dependency) => [dependency, '1.2.3'])),
       ...manifest,
     };
-    const folder = this.folderOf(name);
+    const directory = this.directoryOf(name);
     for (const [path, content] of Object.entries({ 'package.json': JSON.stringify(packageJson), ...files })) {
-      await mkdir(dirname(join(folder, path)), { recursive: true });
-      await writeFile(join(folder, path), content);
+      await mkdir(dirname(join(directory, path)), { recursive: true });
+      await writeFile(join(directory, path), content);
     }
-    return folder;
+    return directory;
   }
 
-  folderOf(name: string): string {
-    return join(this.#folder, 'node_modules', name);
+  directoryOf(name: string): string {
+    return join(this.#directory, 'node_modules', name);
   }
 
   async remove(): Promise<void> {
-    await rm(this.#folder, { recursive: true });
+    await rm(this.#directory, { recursive: true });
   }
 }

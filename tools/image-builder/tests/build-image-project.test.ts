@@ -32,10 +32,10 @@ async function remove(image: string): Promise<void> {
 async function imageProject(
   dockerfile: string,
   dependencies: string[] = [],
-): Promise<{ name: string; folder: string }> {
+): Promise<{ name: string; directory: string }> {
   const name = `builder-test-${randomBytes(4).toString('hex')}`;
   names.push(name);
-  return { name, folder: await write(name, dockerfile, name, dependencies) };
+  return { name, directory: await write(name, dockerfile, name, dependencies) };
 }
 
 async function write(
@@ -54,58 +54,58 @@ async function write(
 const scratch = 'FROM scratch\nCOPY rootfs/ /\n';
 
 test('an image that the engine has is not built again', async () => {
-  const { name, folder } = await imageProject(scratch);
-  const first = await buildImageProject(engine, folder);
+  const { name, directory } = await imageProject(scratch);
+  const first = await buildImageProject(engine, directory);
   expect(first).toMatchObject({ tag: `rollcall/${name}`, built: true });
-  expect(await buildImageProject(engine, folder)).toEqual({ ...first, built: false });
+  expect(await buildImageProject(engine, directory)).toEqual({ ...first, built: false });
 });
 
 test('an image that was removed from the engine is built again', async () => {
-  const { name, folder } = await imageProject(scratch);
-  await buildImageProject(engine, folder);
+  const { name, directory } = await imageProject(scratch);
+  await buildImageProject(engine, directory);
   await remove(`rollcall/${name}`);
-  expect(await buildImageProject(engine, folder)).toMatchObject({ built: true });
+  expect(await buildImageProject(engine, directory)).toMatchObject({ built: true });
   expect(await findImage(engine, `rollcall/${name}`)).toBeDefined();
 });
 
 test('an image is built again when its tag is on another one', async () => {
   const [mine, other] = [await imageProject(scratch), await imageProject(`${scratch}LABEL other=yes\n`)];
-  await buildImageProject(engine, mine.folder);
-  await buildImageProject(engine, other.folder);
+  await buildImageProject(engine, mine.directory);
+  await buildImageProject(engine, other.directory);
   await engine.docker
     .getImage(`rollcall/${other.name}`)
     .tag({ repo: `rollcall/${mine.name}`, tag: 'latest' });
-  expect(await buildImageProject(engine, mine.folder)).toMatchObject({ built: true });
+  expect(await buildImageProject(engine, mine.directory)).toMatchObject({ built: true });
 });
 
 test('after a change of a file, the image and its child are built again', async () => {
   const parent = await imageProject(scratch);
   const dockerfile = `FROM rollcall/${parent.name}\nCOPY rootfs/ /child/\n`;
   const child = await imageProject(dockerfile, [`@rollcall/${parent.name}-image`]);
-  await buildImageProject(engine, parent.folder);
-  await buildImageProject(engine, child.folder);
+  await buildImageProject(engine, parent.directory);
+  await buildImageProject(engine, child.directory);
 
   await write(parent.name, scratch, 'changed');
-  expect(await buildImageProject(engine, parent.folder)).toMatchObject({ built: true });
-  expect(await buildImageProject(engine, child.folder)).toMatchObject({ built: true });
-  expect(await buildImageProject(engine, child.folder)).toMatchObject({ built: false });
+  expect(await buildImageProject(engine, parent.directory)).toMatchObject({ built: true });
+  expect(await buildImageProject(engine, child.directory)).toMatchObject({ built: true });
+  expect(await buildImageProject(engine, child.directory)).toMatchObject({ built: false });
 });
 
 test('the image that a new one replaces is removed', async () => {
-  const { name, folder } = await imageProject(scratch);
-  const { id } = await buildImageProject(engine, folder);
+  const { name, directory } = await imageProject(scratch);
+  const { id } = await buildImageProject(engine, directory);
   await write(name, scratch, 'changed');
-  await buildImageProject(engine, folder);
+  await buildImageProject(engine, directory);
   expect(await findImage(engine, id)).toBeUndefined();
 });
 
 test('the image that a new one replaces stays when it has another tag', async () => {
-  const { name, folder } = await imageProject(scratch);
-  const { id } = await buildImageProject(engine, folder);
+  const { name, directory } = await imageProject(scratch);
+  const { id } = await buildImageProject(engine, directory);
   names.push(`${name}-kept`);
   await engine.docker.getImage(id).tag({ repo: `rollcall/${name}-kept`, tag: 'latest' });
   await write(name, scratch, 'changed');
-  await buildImageProject(engine, folder);
+  await buildImageProject(engine, directory);
   expect(await findImage(engine, `rollcall/${name}-kept`)).toMatchObject({ id });
 });
 
@@ -113,21 +113,21 @@ test('an image and its parent are built from sources that a package carries, and
   const parent = await imageProject(scratch);
   const dockerfile = `FROM rollcall/${parent.name}\nCOPY rootfs/ /child/\n`;
   const child = await imageProject(dockerfile, [`@rollcall/${parent.name}-image`]);
-  const projects = await Promise.all([child, parent].map(({ folder }) => readImageProject(folder)));
-  const carried = workspace.folderOf('carried');
+  const projects = await Promise.all([child, parent].map(({ directory }) => readImageProject(directory)));
+  const carried = workspace.directoryOf('carried');
   await writeSources(
     carried,
     await Promise.all(projects.map(async (project) => sourceOf(project, await contextToCarry(project)))),
   );
   const built = await buildCarried(engine, carried, `rollcall/${child.name}`, { progress: () => {} });
   expect(built).toMatchObject({ built: true });
-  expect(await buildImageProject(engine, parent.folder)).toMatchObject({ built: false });
-  expect(await buildImageProject(engine, child.folder)).toEqual({ ...built, built: false });
+  expect(await buildImageProject(engine, parent.directory)).toMatchObject({ built: false });
+  expect(await buildImageProject(engine, child.directory)).toEqual({ ...built, built: false });
 });
 
 test('an image has the standard labels', async () => {
-  const { name, folder } = await imageProject(scratch);
-  await buildImageProject(engine, folder);
+  const { name, directory } = await imageProject(scratch);
+  await buildImageProject(engine, directory);
   const image = await findImage(engine, `rollcall/${name}`);
   expect(image?.labels).toEqual({
     'org.opencontainers.image.title': `rollcall/${name}`,
@@ -141,8 +141,10 @@ test('an image has the standard labels', async () => {
 
 test('the error of a failed step has its output', async () => {
   // BuildKit may lose the output of a step that exits at once.
-  const { folder } = await imageProject('FROM rollcall/debian:trixie\nRUN expr 40 + 2 >&2; sleep 2; false\n');
-  await expect(buildImageProject(engine, folder)).rejects.toMatchObject({
+  const { directory } = await imageProject(
+    'FROM rollcall/debian:trixie\nRUN expr 40 + 2 >&2; sleep 2; false\n',
+  );
+  await expect(buildImageProject(engine, directory)).rejects.toMatchObject({
     code: 'BUILD_FAILED',
     message: expect.stringContaining('  42'),
   });
@@ -151,7 +153,7 @@ test('the error of a failed step has its output', async () => {
 test('the error for a missing parent has the command that builds it', async () => {
   const parent = await imageProject(scratch);
   const child = await imageProject(`FROM rollcall/${parent.name}\n`, [`@rollcall/${parent.name}-image`]);
-  await expect(buildImageProject(engine, child.folder)).rejects.toMatchObject({
+  await expect(buildImageProject(engine, child.directory)).rejects.toMatchObject({
     code: 'PARENT_MISSING',
     message: expect.stringContaining(`npx nx build @rollcall/${child.name}-image`),
   });
@@ -159,9 +161,9 @@ test('the error for a missing parent has the command that builds it', async () =
 
 test("a build's steps are reported while it runs", async () => {
   // BuildKit may report a quick step only once it is complete, and dockerode omits those.
-  const { folder } = await imageProject('FROM rollcall/debian:trixie\nCOPY rootfs/ /\nRUN sleep 3\n');
+  const { directory } = await imageProject('FROM rollcall/debian:trixie\nCOPY rootfs/ /\nRUN sleep 3\n');
   const steps: string[] = [];
-  await buildImageProject(engine, folder, { progress: (line) => steps.push(line) });
+  await buildImageProject(engine, directory, { progress: (line) => steps.push(line) });
   expect(steps).toContainEqual(expect.stringContaining('RUN sleep 3'));
 });
 
@@ -173,6 +175,6 @@ test('Node can import a module in the image', async () => {
     `RUN cd /opt && node --input-type=module --eval "import '@rollcall/greeter'"`,
   ].join('\n');
   await workspace.add('@rollcall/base-image', {}, { Dockerfile: 'FROM rollcall/debian:trixie' });
-  const { folder } = await imageProject(dockerfile, ['@rollcall/base-image', '@rollcall/greeter']);
-  expect(await buildImageProject(engine, folder)).toMatchObject({ built: true });
+  const { directory } = await imageProject(dockerfile, ['@rollcall/base-image', '@rollcall/greeter']);
+  expect(await buildImageProject(engine, directory)).toMatchObject({ built: true });
 });

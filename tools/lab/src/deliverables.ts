@@ -1,6 +1,6 @@
 /** A file that the lab leaves behind, and what it shows. */
 export interface Deliverable {
-  /** From the report's folder, with `/`. */
+  /** From the report's directory, with `/`. */
   readonly path: string;
   readonly shows: string;
 }

@@ -1,7 +1,7 @@
 import { rename, rm } from 'node:fs/promises';
 import { relative } from 'node:path';
 import { measure } from './measures/measures.ts';
-import { NEW_REPORT_FOLDER, REPORT_FOLDER, WORKSPACE } from './places.ts';
+import { NEW_REPORT_DIRECTORY, REPORT_DIRECTORY, WORKSPACE } from './places.ts';
 import { play } from './play.ts';
 import { FIGURES_FILE, reportOn } from './report/report.ts';
 
@@ -11,13 +11,13 @@ const log = (line: string) => {
 };
 
 try {
-  const notebook = await play(NEW_REPORT_FOLDER, log);
+  const notebook = await play(NEW_REPORT_DIRECTORY, log);
   await notebook.write(FIGURES_FILE, `${JSON.stringify(await measure(log), null, 2)}\n`);
-  await notebook.write('README.md', await reportOn(NEW_REPORT_FOLDER));
+  await notebook.write('README.md', await reportOn(NEW_REPORT_DIRECTORY));
   // The last report stays until there is another.
-  await rm(REPORT_FOLDER, { recursive: true, force: true });
-  await rename(NEW_REPORT_FOLDER, REPORT_FOLDER);
-  console.log(`\nAll checks passed. Report: ${relative(WORKSPACE, REPORT_FOLDER)}/README.md`);
+  await rm(REPORT_DIRECTORY, { recursive: true, force: true });
+  await rename(NEW_REPORT_DIRECTORY, REPORT_DIRECTORY);
+  console.log(`\nAll checks passed. Report: ${relative(WORKSPACE, REPORT_DIRECTORY)}/README.md`);
 } catch (error) {
   console.error(error instanceof Error ? `\n${error.message}` : error);
   process.exitCode = 1;

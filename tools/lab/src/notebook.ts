@@ -2,25 +2,25 @@ import { mkdir, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
 
-/** The folder that the lab writes to: what it was given, without traces of this machine. */
+/** The directory that the lab writes to: what it was given, without traces of this machine. */
 export class Notebook {
-  readonly folder: string;
+  readonly directory: string;
   readonly #hidden: readonly (readonly [text: string, placeholder: string])[];
 
   /** @param hidden further texts of this machine -> what is written in their place; longer ones first */
-  static async open(folder: string, hidden: Readonly<Record<string, string>>): Promise<Notebook> {
-    await rm(folder, { recursive: true, force: true });
-    await mkdir(folder, { recursive: true });
-    return new Notebook(folder, hidden);
+  static async open(directory: string, hidden: Readonly<Record<string, string>>): Promise<Notebook> {
+    await rm(directory, { recursive: true, force: true });
+    await mkdir(directory, { recursive: true });
+    return new Notebook(directory, hidden);
   }
 
-  private constructor(folder: string, hidden: Readonly<Record<string, string>>) {
-    this.folder = folder;
+  private constructor(directory: string, hidden: Readonly<Record<string, string>>) {
+    this.directory = directory;
     this.#hidden = [...Object.entries(hidden), [`@${hostname()}`, '@this-machine']];
   }
 
   async write(path: string, content: string | Buffer): Promise<void> {
-    const file = join(this.folder, path);
+    const file = join(this.directory, path);
     await mkdir(dirname(file), { recursive: true });
     await writeFile(file, typeof content === 'string' ? this.#withoutTraces(content) : content);
   }
@@ -30,13 +30,13 @@ export class Notebook {
   }
 }
 
-/** Every file in a folder and those in it, with `/` -> its size in bytes. */
-export async function filesIn(folder: string): Promise<Map<string, number>> {
+/** Every file in a directory and those in it, with `/` -> its size in bytes. */
+export async function filesIn(directory: string): Promise<Map<string, number>> {
   const files = new Map<string, number>();
-  for (const entry of await readdir(folder, { withFileTypes: true, recursive: true })) {
+  for (const entry of await readdir(directory, { withFileTypes: true, recursive: true })) {
     if (!entry.isFile()) continue;
     const path = join(entry.parentPath, entry.name);
-    files.set(path.slice(folder.length + 1), (await stat(path)).size);
+    files.set(path.slice(directory.length + 1), (await stat(path)).size);
   }
   return files;
 }

@@ -10,12 +10,12 @@ import { WORKSPACE } from './places.ts';
 import { TASKS } from './tasks/tasks.ts';
 
 /**
- * Plays every task in its order, each with containers of its own, and leaves every deliverable in a folder.
- * @param folder is made empty first
+ * Plays every task in its order, each with containers of its own, and leaves every deliverable in a directory.
+ * @param directory is made empty first
  * @throws LabError, TestkitError when something that is to be shown does not hold
  */
-export async function play(folder: string, log: (line: string) => void): Promise<Notebook> {
-  const notebook = await Notebook.open(folder, await tracesOfEngine());
+export async function play(directory: string, log: (line: string) => void): Promise<Notebook> {
+  const notebook = await Notebook.open(directory, await tracesOfEngine());
   const stage = await Stage.open('lab-browser');
   let browser: Browser | undefined;
   try {
@@ -29,7 +29,7 @@ export async function play(folder: string, log: (line: string) => void): Promise
     await browser?.close();
     await stage.close();
   }
-  await expectDeliverables(folder);
+  await expectDeliverables(directory);
   return notebook;
 }
 
@@ -40,8 +40,8 @@ async function tracesOfEngine(): Promise<Record<string, string>> {
   return { ...(DockerRootDir && { [DockerRootDir]: '<data root>' }) };
 }
 
-async function expectDeliverables(folder: string): Promise<void> {
-  const files = await filesIn(folder);
+async function expectDeliverables(directory: string): Promise<void> {
+  const files = await filesIn(directory);
   const missing = DELIVERABLES.flat().filter(({ path }) => !files.get(path));
   if (missing.length === 0) return;
   throw new LabError(`Missing files: ${missing.map(({ path }) => path).join(', ')}`);

@@ -21,9 +21,9 @@ afterAll(() => stage?.close());
 it(
   'plays every task, checks what it shows, and leaves every deliverable and no trace of this machine',
   async () => {
-    const folder = await stage.folder();
-    await play(folder, () => {});
-    const files = [...(await filesIn(folder)).keys()].sort();
+    const directory = await stage.directory();
+    await play(directory, () => {});
+    const files = [...(await filesIn(directory)).keys()].sort();
     expect(files).toEqual(
       DELIVERABLES.flat()
         .map(({ path }) => path)
@@ -33,7 +33,7 @@ it(
     const traces = [WORKSPACE, DockerRootDir, `@${hostname()}`];
     // A short host name occurs by chance in the compressed bytes of a picture.
     for (const path of files.filter((file) => !file.endsWith('.png'))) {
-      const content = await readFile(join(folder, path));
+      const content = await readFile(join(directory, path));
       expect(
         traces.filter((trace) => content.includes(trace)),
         path,

@@ -4,7 +4,7 @@ import { withPackages } from './packages.ts';
 import { until } from './until.ts';
 
 const NAME = 'acme.rollcall.test';
-const FOLDER = '/etc/pebble';
+const DIRECTORY = '/etc/pebble';
 const PORTS = { acme: 14_000, management: 15_000 };
 
 /** The CA rejects every order for this host. */
@@ -13,8 +13,8 @@ export const BLOCKED_HOST = 'blocked.rollcall.test';
 const CONFIGURATION = {
   listenAddress: `0.0.0.0:${PORTS.acme}`,
   managementListenAddress: `0.0.0.0:${PORTS.management}`,
-  certificate: `${FOLDER}/own.pem`,
-  privateKey: `${FOLDER}/own.key`,
+  certificate: `${DIRECTORY}/own.pem`,
+  privateKey: `${DIRECTORY}/own.key`,
   // The ports on which it validates challenges.
   httpPort: 80,
   tlsPort: 443,
@@ -33,8 +33,8 @@ interface AcmeServerOptions {
 }
 
 const DOCKERFILE = `${withPackages(['pebble'])}
-RUN mkdir -p ${FOLDER} && openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 3650 \\
-  -subj /CN=${NAME} -addext subjectAltName=DNS:${NAME},IP:127.0.0.1 -keyout ${FOLDER}/own.key -out ${FOLDER}/own.pem
+RUN mkdir -p ${DIRECTORY} && openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 3650 \\
+  -subj /CN=${NAME} -addext subjectAltName=DNS:${NAME},IP:127.0.0.1 -keyout ${DIRECTORY}/own.key -out ${DIRECTORY}/own.pem
 `;
 
 /** Pebble, Let's Encrypt's test CA, running in the cluster's network. */
@@ -78,8 +78,8 @@ export class AcmeServer {
       network,
       aliases: [NAME],
       ports: [PORTS.acme],
-      cmd: ['pebble', '-config', `${FOLDER}/config.json`, ...(dns ? ['-dnsserver', `${dns}:53`] : [])],
-      files: { [`${FOLDER}/config.json`]: JSON.stringify({ pebble }) },
+      cmd: ['pebble', '-config', `${DIRECTORY}/config.json`, ...(dns ? ['-dnsserver', `${dns}:53`] : [])],
+      files: { [`${DIRECTORY}/config.json`]: JSON.stringify({ pebble }) },
       // It validates without delay, and rejects one nonce in five.
       env: {
         PEBBLE_VA_NOSLEEP: '1',
@@ -90,7 +90,7 @@ export class AcmeServer {
     await until('Pebble to listen', async () =>
       (await container.logs()).includes('ACME directory available'),
     );
-    return new AcmeServer(container, (await container.readFile(`${FOLDER}/own.pem`)) ?? '', options);
+    return new AcmeServer(container, (await container.readFile(`${DIRECTORY}/own.pem`)) ?? '', options);
   }
 
   /** Its port on 127.0.0.1. */

@@ -13,7 +13,7 @@ export async function copyExample(
   name: string,
   substitutes: Substitutes = {},
 ): Promise<string> {
-  const directory = await stage.folder();
+  const directory = await stage.directory();
   await cp(new URL(`../../../examples/${name}`, import.meta.url), directory, { recursive: true });
   for (const file of await readdir(directory)) {
     if (!['Dockerfile', 'compose.yaml'].includes(file)) continue;

@@ -1,6 +1,6 @@
 import { type Docker, exclusively } from '@rollcall/engine';
 import { ignoreStatus } from './container.ts';
-import { removeLeftFolders } from './folders.ts';
+import { removeLeftDirectories } from './directories.ts';
 import { OWNER_LABEL } from './labels.ts';
 import { isGone } from './owner.ts';
 
@@ -20,7 +20,7 @@ export async function removeLeftovers(docker: Docker): Promise<void> {
       await docker.getImage(Id).remove({ force: true }).catch(ignoreStatus(404, 409));
     }
   });
-  await removeLeftFolders();
+  await removeLeftDirectories();
 }
 
 /** Serializes image removals across test processes: Docker responds with 500 to one that overlaps with another. */

@@ -16,6 +16,8 @@ export function outerEnvironment(
   const kept = Object.entries(environment).flatMap(([name, value]) =>
     value === undefined || SET_BY_RUNNERS.test(name) ? [] : [[name, value] as const],
   );
-  const path = (environment['PATH'] ?? '').split(':').filter((folder) => !folder.includes('/node_modules'));
+  const path = (environment['PATH'] ?? '')
+    .split(':')
+    .filter((directory) => !directory.includes('/node_modules'));
   return { ...Object.fromEntries(kept), PATH: path.join(':'), NO_COLOR: '1' };
 }

@@ -10,8 +10,8 @@ import {
   type Network,
 } from '@rollcall/engine';
 import { ignoreStatus, TestContainer } from './container.ts';
+import { makeDirectory } from './directories.ts';
 import { engineForTests } from './engine.ts';
-import { makeFolder } from './folders.ts';
 import { OWNER_LABEL, STAGE_LABEL } from './labels.ts';
 import { removeLeftovers, withImageLock } from './leftovers.ts';
 import { type ContainerOptions, createOptions } from './options.ts';
@@ -19,7 +19,7 @@ import { ownerOf } from './owner.ts';
 import { until } from './until.ts';
 
 /**
- * Makes containers, networks, images and folders for a test file, and removes them all.
+ * Makes containers, networks, images and directories for a test file, and removes them all.
  *
  * Open one in `beforeAll`, close it in `afterAll`, which also runs after a failed test. The next stage that opens
  * removes what a killed test run has left.
@@ -32,7 +32,7 @@ export class Stage {
   readonly #containers: Container[] = [];
   readonly #networks: Network[] = [];
   readonly #images: Image[] = [];
-  readonly #folders: string[] = [];
+  readonly #directories: string[] = [];
 
   /** @param name what is tested, in characters that are allowed in a container's name */
   static async open(name: string): Promise<Stage> {
@@ -103,11 +103,11 @@ export class Stage {
     this.#images.push(this.docker.getImage(reference));
   }
 
-  /** Makes an empty folder on this machine. @returns its absolute path */
-  async folder(): Promise<string> {
-    const folder = await makeFolder();
-    this.#folders.push(folder);
-    return folder;
+  /** Makes an empty directory on this machine. @returns its absolute path */
+  async directory(): Promise<string> {
+    const directory = await makeDirectory();
+    this.#directories.push(directory);
+    return directory;
   }
 
   /** Removes everything. The stage can be used again after it. */
@@ -120,7 +120,9 @@ export class Stage {
     await Promise.all(this.#networks.splice(0).map((network) => untilGone(() => removeNetwork(network))));
     for (const image of this.#images.splice(0))
       await untilGone(() => withImageLock(() => image.remove({ force: true })));
-    await Promise.all(this.#folders.splice(0).map((folder) => rm(folder, { recursive: true, force: true })));
+    await Promise.all(
+      this.#directories.splice(0).map((directory) => rm(directory, { recursive: true, force: true })),
+    );
   }
 }
 

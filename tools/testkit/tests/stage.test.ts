@@ -127,13 +127,13 @@ describe('what a stage made', () => {
   it('is removed when the stage is closed', async () => {
     const stage = await Stage.open('testkit');
     await stage.run({ image: 'rollcall/os', cmd: ['sleep', 'infinity'], network: await stage.network() });
-    const folder = await stage.folder();
+    const directory = await stage.directory();
     await stage.close();
 
     const filters = { label: [`${STAGE_LABEL}=${stage.id}`] };
     expect(await stage.docker.listContainers({ all: true, filters })).toEqual([]);
     expect(await stage.docker.listNetworks({ filters })).toEqual([]);
-    expect(existsSync(folder)).toBe(false);
+    expect(existsSync(directory)).toBe(false);
   });
 
   it('is removed by the next stages when its process was killed, even if they open at the same time', async () => {

@@ -35,11 +35,11 @@ export class UpgradedCluster {
 
   /** Runs a command of a release on this cluster. @throws Error when it fails, with what it printed */
   async run(
-    { folder }: Release,
+    { directory }: Release,
     words: readonly string[],
     onLine: (line: string) => void = () => {},
   ): Promise<string> {
-    const program = join(folder, 'packages/cli/bin/rollcall.js');
+    const program = join(directory, 'packages/cli/bin/rollcall.js');
     const child = spawn(process.execPath, [program, ...words, '--cluster', this.name], {
       env: { ...outerEnvironment(), DOCKER_HOST: this.#host },
       stdio: ['ignore', 'pipe', 'pipe'],
@@ -55,7 +55,7 @@ export class UpgradedCluster {
     }
     const [code] = await ended;
     if (code === 0) return printed.stdout;
-    throw new Error(`rollcall ${words.join(' ')} of ${folder} exited with ${code}:\n${printed.all}`);
+    throw new Error(`rollcall ${words.join(' ')} of ${directory} exited with ${code}:\n${printed.all}`);
   }
 
   /** Where clients reach the balancers, on this host name. */

@@ -11,20 +11,20 @@ const BUILT = ['packages/*', 'images/haproxy', 'images/webapp', 'images/sidecar'
 /** A release as its users have it: a command, and the images that it starts clusters from. */
 export interface Release {
   /** The workspace that it is built in. */
-  readonly folder: string;
+  readonly directory: string;
   /** Of all its images on the engine, beside `latest`. */
   readonly tag: string;
 }
 
 /** This workspace, built. */
 export async function todaysRelease(workspace: string, { docker }: Engine): Promise<Release> {
-  const release = { folder: workspace, tag: 'today' };
+  const release = { directory: workspace, tag: 'today' };
   await keepImages(docker, release);
   return release;
 }
 
 /**
- * A release from git's history, built in a folder of its own. What was built before is used again.
+ * A release from git's history, built in a directory of its own. What was built before is used again.
  *
  * Its images replace those that are `latest` now.
  */
@@ -34,21 +34,21 @@ export async function earlierRelease(
   engine: Engine,
   progress: (line: string) => void,
 ): Promise<Release> {
-  const folder = join(workspace, '.rollcall', 'upgrade', commit);
-  const release = { folder, tag: commit };
+  const directory = join(workspace, '.rollcall', 'upgrade', commit);
+  const release = { directory, tag: commit };
   if (await hasImages(engine.docker, release)) return release;
   const env = { ...outerEnvironment(), DOCKER_HOST: engine.host, NX_DAEMON: 'false', NX_TUI: 'false' };
   const run = async (cwd: string, command: string, ...args: string[]) => {
     progress([command, ...args].join(' '));
     await promisify(execFile)(command, args, { cwd, env, maxBuffer: 100_000_000 });
   };
-  if (!existsSync(folder)) {
-    await mkdir(folder, { recursive: true });
-    await run(workspace, 'git', 'clone', '--quiet', '--no-checkout', workspace, folder);
+  if (!existsSync(directory)) {
+    await mkdir(directory, { recursive: true });
+    await run(workspace, 'git', 'clone', '--quiet', '--no-checkout', workspace, directory);
   }
-  await run(folder, 'git', 'checkout', '--quiet', commit);
-  await run(folder, 'npm', 'ci', '--no-audit', '--no-fund');
-  await run(folder, 'npx', 'nx', 'run-many', '-t', 'build', '-p', BUILT.join());
+  await run(directory, 'git', 'checkout', '--quiet', commit);
+  await run(directory, 'npm', 'ci', '--no-audit', '--no-fund');
+  await run(directory, 'npx', 'nx', 'run-many', '-t', 'build', '-p', BUILT.join());
   await keepImages(engine.docker, release);
   return release;
 }
@@ -62,20 +62,20 @@ export async function useImages(docker: Docker, release: Release): Promise<void>
 }
 
 /** A builder removes an image that it replaces, unless it has another tag. */
-async function keepImages(docker: Docker, { folder, tag }: Release): Promise<void> {
-  for (const name of await imagesOf({ folder })) {
+async function keepImages(docker: Docker, { directory, tag }: Release): Promise<void> {
+  for (const name of await imagesOf({ directory })) {
     if (await isThere(docker, name)) await docker.getImage(name).tag({ repo: name, tag });
   }
 }
 
 async function hasImages(docker: Docker, release: Release): Promise<boolean> {
-  if (!existsSync(release.folder)) return false;
+  if (!existsSync(release.directory)) return false;
   const names = ['haproxy', 'webapp', 'sidecar'].map((name) => `rollcall/${name}:${release.tag}`);
   return (await Promise.all(names.map((name) => isThere(docker, name)))).every(Boolean);
 }
 
-async function imagesOf({ folder }: Pick<Release, 'folder'>): Promise<string[]> {
-  return (await readdir(join(folder, 'images'))).map((name) => `rollcall/${name}`);
+async function imagesOf({ directory }: Pick<Release, 'directory'>): Promise<string[]> {
+  return (await readdir(join(directory, 'images'))).map((name) => `rollcall/${name}`);
 }
 
 async function isThere(docker: Docker, image: string): Promise<boolean> {

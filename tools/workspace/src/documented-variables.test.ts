@@ -5,9 +5,9 @@ import { expect, test } from 'vitest';
 
 const workspace = fileURLToPath(new URL('../../..', import.meta.url));
 
-function* filesOf(folder: string): Generator<string> {
-  for (const entry of readdirSync(join(workspace, folder), { withFileTypes: true })) {
-    const path = join(folder, entry.name);
+function* filesOf(directory: string): Generator<string> {
+  for (const entry of readdirSync(join(workspace, directory), { withFileTypes: true })) {
+    const path = join(directory, entry.name);
     if (entry.isFile()) yield path;
     else if (!['node_modules', 'dist', 'tests'].includes(entry.name)) yield* filesOf(path);
   }
@@ -18,7 +18,7 @@ const variablesIn = (text: string) =>
   (text.match(/\b(X_)?ROLLCALL_[A-Z][A-Z_]*[A-Z]\b/g) ?? []).map((name) => name.replace(/_FILE$/, ''));
 
 test('docs/reference/configuration.md lists exactly the variables in the sources', () => {
-  const sources = ['packages', 'images'].flatMap((folder) => [...filesOf(folder)]);
+  const sources = ['packages', 'images'].flatMap((directory) => [...filesOf(directory)]);
   const known = sources
     .filter((path) => !path.endsWith('.test.ts') && !path.endsWith('.md'))
     .flatMap((path) => variablesIn(readFileSync(join(workspace, path), 'utf8')));

@@ -88,9 +88,10 @@ export function hostsToTry(workspace, { XDG_RUNTIME_DIR, HOME }) {
  * @returns {boolean} true for root on Linux with dockerd or apt
  */
 export function canInstallEngineOn({ platform, uid, path = '' }) {
-  // npm scripts and sudo often run without the folders of system commands.
-  const folders = [...path.split(':'), '/usr/sbin', '/usr/bin'];
-  const has = (/** @type {string} */ command) => folders.some((folder) => existsSync(join(folder, command)));
+  // npm scripts and sudo often run without the directories of system commands.
+  const directories = [...path.split(':'), '/usr/sbin', '/usr/bin'];
+  const has = (/** @type {string} */ command) =>
+    directories.some((directory) => existsSync(join(directory, command)));
   return platform === 'linux' && uid === 0 && (has('dockerd') || has('apt-get'));
 }
 

@@ -9,12 +9,12 @@ const workspace = fileURLToPath(new URL('../../..', import.meta.url));
 
 /** The imports of package `to` in package `from` that the workspace's linter refuses. */
 async function refused(imports: [from: string, to: string][]): Promise<[string, string][]> {
-  const folder = await mkdtemp(join(tmpdir(), 'rollcall-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
-  await cp(join(workspace, 'biome.json'), join(folder, 'biome.json'));
+  const directory = await mkdtemp(join(tmpdir(), 'rollcall-'));
+  onTestFinished(() => rm(directory, { recursive: true }));
+  await cp(join(workspace, 'biome.json'), join(directory, 'biome.json'));
   const fileOf = (from: string, to: string) => `packages/${from}/src/${to}.ts`;
   for (const [from, to] of imports) {
-    const file = join(folder, fileOf(from, to));
+    const file = join(directory, fileOf(from, to));
     await mkdir(dirname(file), { recursive: true });
     await writeFile(file, `export * from '@rollcall/${to}';\n`);
   }
@@ -27,7 +27,7 @@ async function refused(imports: [from: string, to: string][]): Promise<[string, 
       '--reporter=github',
       '--max-diagnostics=none',
     ],
-    { cwd: folder, encoding: 'utf8' },
+    { cwd: directory, encoding: 'utf8' },
   );
   return imports.filter(([from, to]) => stdout.includes(`/${fileOf(from, to)},`));
 }

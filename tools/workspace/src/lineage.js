@@ -2,12 +2,12 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /**
- * The folders of an image and its ancestors, from the dependencies in package.json: the image `@rollcall/<name>-image`
+ * The directories of an image and its ancestors, from the dependencies in package.json: the image `@rollcall/<name>-image`
  * is in `images/<name>`.
  *
- * @param {string} root the image's folder, such as `images/webapp`
+ * @param {string} root the image's directory, such as `images/webapp`
  * @param {(root: string) => readonly string[]} dependenciesOf names of a project's dependencies
- * @returns {string[]} folders, the oldest ancestor first, the image itself last
+ * @returns {string[]} directories, the oldest ancestor first, the image itself last
  */
 export function lineage(root, dependenciesOf) {
   const parents = dependenciesOf(root).flatMap((name) => /^@rollcall\/(.+)-image$/.exec(name)?.[1] ?? []);

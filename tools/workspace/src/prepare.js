@@ -19,7 +19,7 @@ if (!isInstalling) {
 
 /**
  * For `npm install --global` of a git address, npm 11 also installs globally what it should install into the clone:
- * nothing then, but a link to the clone, in place of the folder that it has made for the package.
+ * nothing then, but a link to the clone, in place of the directory that it has made for the package.
  */
 function undoGlobalInstall() {
   for (const modules of ['lib/node_modules', 'node_modules']) {

@@ -20,7 +20,7 @@ const GROUPS = ['packages', 'images', 'tools'];
  *
  * @param {readonly string[]} files paths from the workspace's root, with `/`
  * @param {(root: string) => readonly string[]} dependenciesOf names of a project's dependencies
- * @returns {Map<string, { from: string, targets: Record<string, Target> }>} by project folder; `from` is one of its
+ * @returns {Map<string, { from: string, targets: Record<string, Target> }>} by project directory; `from` is one of its
  *   files
  */
 export function inferProjects(files, dependenciesOf) {
@@ -47,7 +47,7 @@ export function inferProjects(files, dependenciesOf) {
 
 /**
  * @param {string} root
- * @param {readonly string[]} files paths from the project's folder
+ * @param {readonly string[]} files paths from the project's directory
  */
 function isImage(root, files) {
   return root.startsWith('images/') && files.includes('Dockerfile');
@@ -55,7 +55,7 @@ function isImage(root, files) {
 
 /**
  * @param {string} root
- * @param {readonly string[]} files paths from the project's folder
+ * @param {readonly string[]} files paths from the project's directory
  * @param {boolean} inheritsTests
  * @returns {Record<string, Target>}
  */

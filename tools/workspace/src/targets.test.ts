@@ -22,7 +22,7 @@ test('the command is bundled again when a dependency changes, and needs no image
   expect(build?.dependsOn).not.toContain('^build');
 });
 
-test('a folder in images with a Dockerfile is an image', () => {
+test('a directory in images with a Dockerfile is an image', () => {
   expect(targetsOf('images/nginx', ['Dockerfile'])['build']?.command).toMatch(/ images\/nginx$/);
 });
 
@@ -74,7 +74,7 @@ test('each project gets the targets for its own files', () => {
   ]);
 });
 
-test('folders outside of packages, images and tools are not projects', () => {
+test('directories outside of packages, images and tools are not projects', () => {
   expect(inferProjects(['docs/example/Dockerfile', 'docs/example/src/index.ts'], () => []).size).toBe(0);
 });
 

@@ -3,10 +3,10 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Containers, image } from '../image-under-test.ts';
 
 let containers: Containers;
-let folders: string[];
+let directories: string[];
 beforeAll(async () => {
   containers = await Containers.open();
-  folders = await containers.writableFolders();
+  directories = await containers.writableDirectories();
 });
 afterAll(() => containers.close());
 
@@ -14,11 +14,11 @@ describe(`${image} with a read-only root file system`, () => {
   it('exits with 73 and names the --tmpfs options that it needs', async () => {
     const { exitCode, output } = await containers.runToEnd({ readOnly: true });
     expect(exitCode).toBe(73);
-    for (const folder of folders) expect(output).toContain(`--tmpfs ${folder}`);
+    for (const directory of directories) expect(output).toContain(`--tmpfs ${directory}`);
   });
 
   it('is healthy with these options, and ends in order', async () => {
-    const tmpfs = Object.fromEntries(folders.map((folder) => [folder, '']));
+    const tmpfs = Object.fromEntries(directories.map((directory) => [directory, '']));
     const container = await containers.start({ readOnly: true, tmpfs, healthCheck: { everySeconds: 1 } });
     await until('the container to be healthy', () => container.health(), {
       accept: (health) => health === 'healthy',

@@ -10,7 +10,7 @@ export interface Configured {
 }
 
 /**
- * Makes an image with the role of this folder from `rollcall/base`, as every role's image is made: copies the role,
+ * Makes an image with the role of this directory from `rollcall/base`, as every role's image is made: copies the role,
  * then compiles its services.
  *
  * @returns the image's name

@@ -39,8 +39,8 @@ const PODMAN: Record<string, [status: number, body: unknown]> = {
 };
 
 describe('an engine that is Podman', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'rollcall-podman-'));
-  const socket = join(folder, 'podman.sock');
+  const directory = mkdtempSync(join(tmpdir(), 'rollcall-podman-'));
+  const socket = join(directory, 'podman.sock');
   const server = createServer(({ method, url }, response) => {
     const [status, body] = PODMAN[`${method} ${url}`] ?? [404, { message: `${method} ${url}` }];
     response.writeHead(status, { 'Content-Type': 'application/json' }).end(JSON.stringify(body));
@@ -50,7 +50,7 @@ describe('an engine that is Podman', () => {
   beforeEach(() => new Promise<void>((resolve) => void server.listen(socket, resolve)));
   afterEach(() => {
     server.close();
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   });
 
   it('is asked for the network mode by container, and runs no command in one that has ended', async () => {

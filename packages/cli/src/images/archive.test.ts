@@ -6,11 +6,11 @@ import { archiveOf } from '@rollcall/docker';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { readArchivedImages, writeArchive } from './archive.ts';
 
-let folder: string;
+let directory: string;
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'rollcall-'));
+  directory = await mkdtemp(join(tmpdir(), 'rollcall-'));
 });
-afterEach(() => rm(folder, { recursive: true }));
+afterEach(() => rm(directory, { recursive: true }));
 
 const labels = (title: string) => ({
   'org.opencontainers.image.title': title,
@@ -31,21 +31,21 @@ const saved = () =>
 
 describe('an archive of images', () => {
   it.each(['images.tar', 'images.tar.gz'])('is written as %s and read again', async (name) => {
-    const file = join(folder, name);
+    const file = join(directory, name);
     await writeArchive(file, saved());
     expect(await readArchivedImages(file)).toEqual([
       { name: 'webapp', tag: 'rollcall/webapp:latest', version: '1.2.3' },
     ]);
-    expect(await readdir(folder)).toEqual([name]);
+    expect(await readdir(directory)).toEqual([name]);
   });
 
   it('is smaller as gz', async () => {
-    await writeArchive(join(folder, 'a.tgz'), saved());
-    expect((await readFile(join(folder, 'a.tgz'))).length).toBeLessThan(100_000);
+    await writeArchive(join(directory, 'a.tgz'), saved());
+    expect((await readFile(join(directory, 'a.tgz'))).length).toBeLessThan(100_000);
   });
 
   it('that cannot be written leaves no file', async () => {
-    const file = join(folder, 'absent', 'images.tar');
+    const file = join(directory, 'absent', 'images.tar');
     await expect(writeArchive(file, saved())).rejects.toMatchObject({
       code: 'FILE_UNFIT',
       message: expect.stringContaining(`${file} cannot be written: ENOENT`),
@@ -58,7 +58,7 @@ it.each([
   ['Podman, after a load', 'a.json', 'localhost/rollcall/webapp:latest'],
   ['the containerd image store', 'blobs/sha256/7d83', 'rollcall/webapp:latest'],
 ])('reads an archive from %s', async (_, Config, tag) => {
-  const file = join(folder, 'images.tar');
+  const file = join(directory, 'images.tar');
   const archive = archiveOf({
     [Config]: JSON.stringify({ architecture: 'arm64', config: { Labels: labels('rollcall/webapp') } }),
     'manifest.json': JSON.stringify([{ Config, RepoTags: [tag] }]),
@@ -70,7 +70,9 @@ it.each([
 });
 
 it('a missing file is told', async () => {
-  await expect(readArchivedImages(join(folder, 'absent'))).rejects.toThrow(/absent cannot be read: ENOENT/);
+  await expect(readArchivedImages(join(directory, 'absent'))).rejects.toThrow(
+    /absent cannot be read: ENOENT/,
+  );
 });
 
 it.each([
@@ -80,7 +82,7 @@ it.each([
   ['is another archive', async () => await buffer(archiveOf({ 'package.json': '{}' }))],
   ['only begins as gzip does', async () => Buffer.from([0x1f, 0x8b, 1, 2, 3])],
 ])('a file that %s is refused', async (_, content) => {
-  const file = join(folder, 'images.tar');
+  const file = join(directory, 'images.tar');
   await writeFile(file, await content());
   await expect(readArchivedImages(file)).rejects.toMatchObject({
     code: 'FILE_UNFIT',

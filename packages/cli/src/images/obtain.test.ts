@@ -29,7 +29,7 @@ function engineWith(
     host: 'unix:///fake',
     finishedImage: async (name) => all.get(name),
     imageId: async (name) => all.get(name)?.id,
-    buildCarried: async (_folder, name) => void all.set(name, image('built')),
+    buildCarried: async (_directory, name) => void all.set(name, image('built')),
     containers: async () => containers.map((each) => ({ labels: {}, ...each }) as EngineContainer),
     pullImage: async (reference) => {
       const found = registry[reference];

@@ -17,10 +17,10 @@ it('is run by npx in a workspace', () => {
 it('names the package that npx was given', async () => {
   const home = await mkdtemp(join(tmpdir(), 'rollcall-'));
   onTestFinished(() => rm(home, { recursive: true }));
-  const folder = join(home, '_npx', '0123456789abcdef');
-  const file = join(folder, 'node_modules/rollcall/main.js');
+  const directory = join(home, '_npx', '0123456789abcdef');
+  const file = join(directory, 'node_modules/rollcall/main.js');
   expect(commandName(byNpm, file)).toBe('npx rollcall');
-  await mkdir(folder, { recursive: true });
-  await writeFile(join(folder, 'package.json'), '{"_npx":{"packages":["./rollcall-1.2.3.tgz"]}}');
+  await mkdir(directory, { recursive: true });
+  await writeFile(join(directory, 'package.json'), '{"_npx":{"packages":["./rollcall-1.2.3.tgz"]}}');
   expect(commandName(byNpm, file)).toBe('npx ./rollcall-1.2.3.tgz');
 });

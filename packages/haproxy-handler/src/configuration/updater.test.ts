@@ -17,7 +17,7 @@ const template = (mark: string): TemplateSource => ({
 });
 const silent = { debug() {}, info() {}, warn() {}, error() {} };
 
-let folder: string;
+let directory: string;
 let haproxy: InMemoryHaproxy;
 /** The configuration that HAProxy's process has read. */
 let started: string | undefined;
@@ -30,7 +30,7 @@ let endedAt: number | undefined;
 let refuses: (text: string) => string | undefined;
 let updater: ConfigurationUpdater;
 
-const file = () => join(folder, 'haproxy.cfg');
+const file = () => join(directory, 'haproxy.cfg');
 const onDisk = () => readFile(file(), 'utf8').catch(() => undefined);
 const marks = (text: string | undefined) => text?.split('\n').filter((line) => /^# \w+$/.test(line));
 const content = (): ServiceContent => ({ servers, routeMap, needed, neededSoon: undefined });
@@ -41,15 +41,15 @@ const restartHandler = () => {
   updater = new ConfigurationUpdater({
     paths: {
       configuration: file(),
-      candidate: join(folder, 'candidate.cfg'),
-      routeMap: join(folder, 'routes.map'),
-      upToDateMark: join(folder, 'up-to-date'),
+      candidate: join(directory, 'candidate.cfg'),
+      routeMap: join(directory, 'routes.map'),
+      upToDateMark: join(directory, 'up-to-date'),
     },
     settings: { adminPort: null, hardStopSeconds: 60 },
     check: async (path) => refuses(await readFile(path, 'utf8')),
     portProblem: async (port) => (port === takenPort ? 'in use' : undefined),
     readTemplate: async () => wanted,
-    lastKnownGood: new LastKnownGoodTemplate(join(folder, 'last-known-good.json')),
+    lastKnownGood: new LastKnownGoodTemplate(join(directory, 'last-known-good.json')),
     haproxy,
     lock: new Lock(),
     service: { endedAt: async () => endedAt, up: async () => {} },
@@ -72,7 +72,7 @@ async function startHaproxy(): Promise<void> {
 }
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'configuration-'));
+  directory = await mkdtemp(join(tmpdir(), 'configuration-'));
   haproxy = new InMemoryHaproxy();
   haproxy.isDown = true;
   haproxy.onReload = rereadFile;
@@ -86,7 +86,7 @@ beforeEach(async () => {
   refuses = () => undefined;
   restartHandler();
 });
-afterEach(() => rm(folder, { recursive: true }));
+afterEach(() => rm(directory, { recursive: true }));
 
 describe('at the first start', () => {
   it('writes the configuration that HAProxy waits for, without a reload', async () => {
@@ -99,9 +99,9 @@ describe('at the first start', () => {
   });
   it('lets HAProxy wait until the file was written in this start of the container', async () => {
     await writeFile(file(), 'of the last start');
-    expect(await readdir(folder)).not.toContain('up-to-date');
+    expect(await readdir(directory)).not.toContain('up-to-date');
     await update();
-    expect(await readdir(folder)).toContain('up-to-date');
+    expect(await readdir(directory)).toContain('up-to-date');
     expect(marks(await onDisk())).toEqual(['# first']);
   });
   it('does not write a configuration that HAProxy refuses', async () => {
@@ -207,7 +207,7 @@ describe('while HAProxy runs', () => {
       expect(updater.problem).toBeUndefined();
     });
     it('leaves no other file behind', async () => {
-      expect((await readdir(folder)).sort()).toEqual([
+      expect((await readdir(directory)).sort()).toEqual([
         'haproxy.cfg',
         'last-known-good.json',
         'routes.map',
@@ -524,6 +524,6 @@ frontend tcp-{{port}}
       ['tcp:5432', 'tcp:db'],
     ]);
     await update();
-    expect(await readFile(join(folder, 'routes.map'), 'utf8')).toBe('/ web\ntcp:5432 tcp:db\n');
+    expect(await readFile(join(directory, 'routes.map'), 'utf8')).toBe('/ web\ntcp:5432 tcp:db\n');
   });
 });

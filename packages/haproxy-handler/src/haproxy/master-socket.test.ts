@@ -5,21 +5,21 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { askMaster } from './master-socket.ts';
 
-let folder: string;
+let directory: string;
 let server: Server | undefined;
 const sockets: Socket[] = [];
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'master-'));
+  directory = await mkdtemp(join(tmpdir(), 'master-'));
 });
 afterEach(async () => {
   for (const socket of sockets.splice(0)) socket.destroy();
   await new Promise((resolve) => (server ? server.close(resolve) : resolve(undefined)));
   server = undefined;
-  await rm(folder, { recursive: true });
+  await rm(directory, { recursive: true });
 });
 
 async function listen(onConnection: (socket: Socket) => void): Promise<string> {
-  const path = join(folder, 'socket');
+  const path = join(directory, 'socket');
   server = createServer({ allowHalfOpen: true }, (socket) => {
     sockets.push(socket);
     onConnection(socket);
@@ -51,7 +51,7 @@ it('fails where the connection is closed without an answer', async () => {
 });
 
 it('reports a missing socket as an HAProxy that has not started', async () => {
-  const path = join(folder, 'missing');
+  const path = join(directory, 'missing');
   const asking = askMaster(path, 'show proc', 60_000);
   await expect(asking).rejects.toMatchObject({ code: 'HAPROXY_UNREACHABLE' });
   await expect(asking).rejects.toThrow('HAProxy has not started yet');

@@ -6,14 +6,14 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { openFilesProblem, portProblem } from './start-problems.ts';
 
-let folder: string;
+let directory: string;
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'limits-'));
+  directory = await mkdtemp(join(tmpdir(), 'limits-'));
 });
-afterEach(() => rm(folder, { recursive: true }));
+afterEach(() => rm(directory, { recursive: true }));
 
 const problemWith = async (limit: string) => {
-  const path = join(folder, 'limits');
+  const path = join(directory, 'limits');
   const head = 'Limit                     Soft Limit           Hard Limit           Units     ';
   await writeFile(
     path,

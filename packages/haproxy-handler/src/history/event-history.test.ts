@@ -5,15 +5,15 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { EventHistory } from './event-history.ts';
 import type { NodeEvent } from './server-events.ts';
 
-let folder: string;
+let directory: string;
 let path: string;
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'history-'));
-  path = join(folder, 'history.json');
+  directory = await mkdtemp(join(tmpdir(), 'history-'));
+  path = join(directory, 'history.json');
 });
 afterEach(async () => {
   vi.useRealTimers();
-  await rm(folder, { recursive: true });
+  await rm(directory, { recursive: true });
 });
 const log = { debug() {}, info: vi.fn(), warn() {}, error() {} };
 const ready = (node: string): NodeEvent => ({ node, what: 'ready', cause: 'reports that it is ready' });

@@ -5,15 +5,15 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { PageServer } from './page-server.ts';
 
-const folder = await mkdtemp(join(tmpdir(), 'page-'));
-await writeFile(join(folder, 'index.html'), '<h1>here</h1>');
-const socketPath = join(folder, 'page.sock');
+const directory = await mkdtemp(join(tmpdir(), 'page-'));
+await writeFile(join(directory, 'index.html'), '<h1>here</h1>');
+const socketPath = join(directory, 'page.sock');
 const log = { debug() {}, info() {}, warn() {}, error() {} };
 const pages = { state: () => ({ node: 'ha' }), metrics: () => 'up 1\n', rates: () => ({}) };
-const server = await PageServer.listen(socketPath, folder, pages, log);
+const server = await PageServer.listen(socketPath, directory, pages, log);
 afterAll(async () => {
   server.close();
-  await rm(folder, { recursive: true });
+  await rm(directory, { recursive: true });
 });
 
 const get = (target: string) =>

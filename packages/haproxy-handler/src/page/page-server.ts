@@ -36,20 +36,20 @@ const POLICY = "default-src 'none'; script-src 'self'; style-src 'self'; connect
 export class PageServer {
   readonly #server: Server;
 
-  private constructor(folder: string, pages: Pages) {
+  private constructor(directory: string, pages: Pages) {
     this.#server = http.createServer((request, response) => {
       const [path = '/'] = (request.url ?? '/').split('?', 1);
-      void respond(path.replace(/(.)\/$/, '$1'), response, folder, pages);
+      void respond(path.replace(/(.)\/$/, '$1'), response, directory, pages);
     });
   }
 
   /**
    * If the socket cannot be opened, HAProxy's own statistics page and metrics still work.
    *
-   * @param folder the directory that contains the dashboard's files
+   * @param directory the directory that contains the dashboard's files
    */
-  static async listen(path: string, folder: string, pages: Pages, log: Log): Promise<PageServer> {
-    const page = new PageServer(folder, pages);
+  static async listen(path: string, directory: string, pages: Pages, log: Log): Promise<PageServer> {
+    const page = new PageServer(directory, pages);
     // Remove the socket that a previous handler left behind.
     await rm(path, { force: true });
     page.#server.on('error', (error) =>
@@ -65,7 +65,12 @@ export class PageServer {
   }
 }
 
-async function respond(path: string, response: ServerResponse, folder: string, pages: Pages): Promise<void> {
+async function respond(
+  path: string,
+  response: ServerResponse,
+  directory: string,
+  pages: Pages,
+): Promise<void> {
   response.setHeader('cache-control', 'no-store');
   response.setHeader('x-content-type-options', 'nosniff');
   response.setHeader('content-security-policy', POLICY);
@@ -73,7 +78,7 @@ async function respond(path: string, response: ServerResponse, folder: string, p
   if (path === '/rollcall/state') return end(response, 'application/json', JSON.stringify(pages.state()));
   if (path === '/metrics/rollcall') return end(response, 'text/plain; version=0.0.4', pages.metrics());
   if (path === RATES_PATH) return end(response, 'application/json', JSON.stringify(pages.rates()));
-  const text = file && (await readFile(join(folder, file), 'utf8').catch(() => undefined));
+  const text = file && (await readFile(join(directory, file), 'utf8').catch(() => undefined));
   if (file && text !== undefined) return end(response, TYPES[extname(file)] ?? 'text/plain', text);
   response.statusCode = 404;
   end(response, 'text/plain', 'Not found. The dashboard is at /rollcall.\n');

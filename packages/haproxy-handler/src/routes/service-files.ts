@@ -39,10 +39,10 @@ export async function saveAwayServices(path: string, away: readonly AwayService[
  * @param forget resolves to false when the service still has nodes: then it is tried again next time
  */
 export async function forgetRemovedServices(
-  folder: string,
+  directory: string,
   forget: (service: string) => Promise<boolean>,
 ): Promise<void> {
-  for (const service of await readdir(folder).catch(() => [])) {
-    if (await forget(service)) await rm(join(folder, service), { force: true });
+  for (const service of await readdir(directory).catch(() => [])) {
+    if (await forget(service)) await rm(join(directory, service), { force: true });
   }
 }

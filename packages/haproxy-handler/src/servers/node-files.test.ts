@@ -5,19 +5,19 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { registered } from '../examples.ts';
 import { NodeFiles } from './node-files.ts';
 
-let folder: string;
+let directory: string;
 const log = { debug() {}, info() {}, warn: vi.fn(), error() {} };
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'nodes-'));
+  directory = await mkdtemp(join(tmpdir(), 'nodes-'));
   log.warn.mockClear();
 });
-afterEach(() => rm(folder, { recursive: true }));
+afterEach(() => rm(directory, { recursive: true }));
 
 it('there is a readable file for each registered node', async () => {
-  const files = new NodeFiles(folder, log);
+  const files = new NodeFiles(directory, log);
   await files.save([registered('s1'), registered('s2')]);
-  expect(await readdir(folder)).toEqual(['s1', 's2']);
-  expect(JSON.parse(await readFile(join(folder, 's1'), 'utf8'))).toEqual({
+  expect(await readdir(directory)).toEqual(['s1', 's2']);
+  expect(JSON.parse(await readFile(join(directory, 's1'), 'utf8'))).toEqual({
     name: 's1',
     service: 'web',
     routes: [{ route: '/', since: '1970-01-01T00:00:00.000Z' }],
@@ -29,26 +29,26 @@ it('there is a readable file for each registered node', async () => {
     since: '1970-01-01T00:00:00.000Z',
   });
   await files.save([registered('s2')]);
-  expect(await readdir(folder)).toEqual(['s2']);
+  expect(await readdir(directory)).toEqual(['s2']);
 });
 
 it('a file that was removed or damaged is restored', async () => {
-  const files = new NodeFiles(folder, log);
+  const files = new NodeFiles(directory, log);
   const servers = [registered('s1'), registered('s2')];
   await files.save(servers);
-  const text = await readFile(join(folder, 's2'), 'utf8');
-  await rm(join(folder, 's1'));
-  await writeFile(join(folder, 's2'), '');
+  const text = await readFile(join(directory, 's2'), 'utf8');
+  await rm(join(directory, 's1'));
+  await writeFile(join(directory, 's2'), '');
   await files.save(servers);
-  expect(await readdir(folder)).toEqual(['s1', 's2']);
-  expect(await readFile(join(folder, 's2'), 'utf8')).toBe(text);
+  expect(await readdir(directory)).toEqual(['s1', 's2']);
+  expect(await readFile(join(directory, 's2'), 'utf8')).toBe(text);
 });
 
 it('with very many files, a damaged one is restored in turn', async () => {
-  const files = new NodeFiles(folder, log);
+  const files = new NodeFiles(directory, log);
   const servers = Array.from({ length: 250 }, (_, index) => registered(`s${index}`));
   await files.save(servers);
-  const last = join(folder, 's249');
+  const last = join(directory, 's249');
   const text = await readFile(last, 'utf8');
   await writeFile(last, '');
   await files.save(servers);
@@ -59,19 +59,19 @@ it('with very many files, a damaged one is restored in turn', async () => {
 });
 
 it('when one cannot be written, the others still are', async () => {
-  const files = new NodeFiles(folder, log);
-  await mkdir(join(folder, 's1'));
+  const files = new NodeFiles(directory, log);
+  await mkdir(join(directory, 's1'));
   const servers = [registered('s1'), registered('s2')];
   await expect(files.save(servers)).rejects.toMatchObject({ code: 'FILE_NOT_WRITTEN' });
-  expect(await readdir(folder)).toEqual(['s1', 's2']);
-  await rm(join(folder, 's1'), { recursive: true });
+  expect(await readdir(directory)).toEqual(['s1', 's2']);
+  await rm(join(directory, 's1'), { recursive: true });
   await files.save(servers);
-  expect(await readFile(join(folder, 's1'), 'utf8')).toContain('"s1"');
+  expect(await readFile(join(directory, 's1'), 'utf8')).toContain('"s1"');
 });
 
 it('a node of an earlier version belongs to web, with the route /', async () => {
-  await writeFile(join(folder, 's1'), JSON.stringify(file()));
-  expect(await new NodeFiles(folder, log).load()).toMatchObject([
+  await writeFile(join(directory, 's1'), JSON.stringify(file()));
+  expect(await new NodeFiles(directory, log).load()).toMatchObject([
     { name: 's1', service: 'web', backend: 'web', routes: [{ route: '/', since: 0 }] },
   ]);
 });
@@ -83,13 +83,13 @@ it('a restarted handler loads them', async () => {
     registered('s2', { mode: 'maint', since: 5 }),
     registered('s3', db),
   ];
-  await new NodeFiles(folder, log).save(servers);
-  const files = new NodeFiles(folder, log);
+  await new NodeFiles(directory, log).save(servers);
+  const files = new NodeFiles(directory, log);
   expect(await files.load()).toEqual(
     servers.map((server) => ({ ...server, cause: 'was registered when the handler started' })),
   );
   await files.save([]);
-  expect(await readdir(folder)).toEqual([]);
+  expect(await readdir(directory)).toEqual([]);
 });
 
 it.each([
@@ -105,10 +105,10 @@ it.each([
     JSON.stringify({ ...file(), routes: [{ route: 'a b', since: file().since }] }),
   ],
 ])('a file with %s is ignored, and stays', async (_, name, text) => {
-  await writeFile(join(folder, name), text);
-  expect(await new NodeFiles(folder, log).load()).toEqual([]);
+  await writeFile(join(directory, name), text);
+  expect(await new NodeFiles(directory, log).load()).toEqual([]);
   expect(log.warn).toHaveBeenCalledOnce();
-  expect(await readdir(folder)).toEqual([name]);
+  expect(await readdir(directory)).toEqual([name]);
 });
 
 function file() {
@@ -117,11 +117,11 @@ function file() {
 }
 
 it('a file whose name cannot be a node is ignored', async () => {
-  await writeFile(join(folder, '.s1'), JSON.stringify({ ...file(), name: '.s1' }));
-  expect(await new NodeFiles(folder, log).load()).toEqual([]);
+  await writeFile(join(directory, '.s1'), JSON.stringify({ ...file(), name: '.s1' }));
+  expect(await new NodeFiles(directory, log).load()).toEqual([]);
   expect(log.warn).not.toHaveBeenCalled();
 });
 
-it('without the folder there are no nodes', async () => {
-  expect(await new NodeFiles(join(folder, 'nowhere'), log).load()).toEqual([]);
+it('without the directory there are no nodes', async () => {
+  expect(await new NodeFiles(join(directory, 'nowhere'), log).load()).toEqual([]);
 });

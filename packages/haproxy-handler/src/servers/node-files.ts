@@ -40,19 +40,19 @@ const COMPARED_AT_ONCE = 100;
 
 /** A file for each registered node, with its name: for users, and for a restarted handler. */
 export class NodeFiles {
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #log: Log;
   /** The servers that the files describe, as far as is known; first those whose files were compared longest ago. */
   readonly #written = new Map<string, RegisteredServer>();
 
-  constructor(folder: string, log: Log) {
-    this.#folder = folder;
+  constructor(directory: string, log: Log) {
+    this.#directory = directory;
     this.#log = log;
   }
 
   /** Loads the servers from the files. An invalid one is ignored with a warning. */
   async load(): Promise<RegisteredServer[]> {
-    const names = (await readdir(this.#folder).catch(() => [])).filter(isNodeName).sort();
+    const names = (await readdir(this.#directory).catch(() => [])).filter(isNodeName).sort();
     const servers = await Promise.all(names.map((name) => this.#read(name)));
     const found = servers.filter((server) => server !== undefined);
     for (const server of found) this.#written.set(server.name, server);
@@ -67,12 +67,12 @@ export class NodeFiles {
    */
   async save(servers: readonly RegisteredServer[]): Promise<void> {
     const registered = new Set(servers.map(({ name }) => name));
-    const names = new Set(await readdir(this.#folder).catch(() => []));
+    const names = new Set(await readdir(this.#directory).catch(() => []));
     const failures: unknown[] = [];
     const attempt = (task: Promise<unknown>) => task.catch((error) => failures.push(error));
     for (const name of this.#written.keys()) {
       if (registered.has(name)) continue;
-      await attempt(rm(join(this.#folder, name), { force: true }).then(() => this.#written.delete(name)));
+      await attempt(rm(join(this.#directory, name), { force: true }).then(() => this.#written.delete(name)));
     }
     const due = new Set([...this.#written.keys()].slice(0, COMPARED_AT_ONCE));
     for (const server of servers) {
@@ -81,14 +81,14 @@ export class NodeFiles {
       this.#written.delete(name);
       const text = `${JSON.stringify(fileOf(server), undefined, 2)}\n`;
       await attempt(
-        writeIfChanged(join(this.#folder, name), text).then(() => this.#written.set(name, server)),
+        writeIfChanged(join(this.#directory, name), text).then(() => this.#written.set(name, server)),
       );
     }
     if (failures.length > 0) throw failures[0];
   }
 
   async #read(name: string): Promise<RegisteredServer | undefined> {
-    const path = join(this.#folder, name);
+    const path = join(this.#directory, name);
     const text = await readIfPresent(path).catch(() => undefined);
     const parsed = v.safeParse(v.pipe(v.string(), v.parseJson(), NodeFile), text);
     if (!parsed.success || parsed.output.name !== name) {

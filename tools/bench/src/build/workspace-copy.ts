@@ -33,25 +33,25 @@ export interface CopyOptions {
 export class WorkspaceCopy {
   /** Tags of all images, by their names in the workspace, such as `base`. */
   readonly images: ReadonlyMap<string, string>;
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #stage: Stage;
   readonly #host: string;
 
   static async make(stage: Stage, { host, cold }: CopyOptions): Promise<WorkspaceCopy> {
     const names = await readdir(join(WORKSPACE, 'images'));
-    const copy = new WorkspaceCopy(stage, await stage.folder(), names, host);
+    const copy = new WorkspaceCopy(stage, await stage.directory(), names, host);
     const filter = (source: string) => !NOT_COPIED.includes(basename(source));
     for (const path of [...PROJECTS, ...FILES]) {
-      await cp(join(WORKSPACE, path), join(copy.#folder, path), { recursive: true, filter });
+      await cp(join(WORKSPACE, path), join(copy.#directory, path), { recursive: true, filter });
     }
     await copy.#rename(cold);
     await copy.#install();
     return copy;
   }
 
-  private constructor(stage: Stage, folder: string, names: readonly string[], host: string) {
+  private constructor(stage: Stage, directory: string, names: readonly string[], host: string) {
     this.#stage = stage;
-    this.#folder = folder;
+    this.#directory = directory;
     this.#host = host;
     this.images = new Map(names.map((name) => [name, `rollcall/${stage.id}-${name}`]));
     for (const tag of this.images.values()) stage.ownImage(tag);
@@ -62,10 +62,10 @@ export class WorkspaceCopy {
     // A run of Nx around this one must not be taken for this one's.
     const own = Object.entries(process.env).filter(([name]) => !/^(NX_|npm_|FORCE_COLOR)/.test(name));
     await promisify(execFile)(
-      join(this.#folder, 'node_modules/.bin/nx'),
+      join(this.#directory, 'node_modules/.bin/nx'),
       ['run-many', '-t', 'build', '-p', 'images/*'],
       {
-        cwd: this.#folder,
+        cwd: this.#directory,
         env: { ...Object.fromEntries(own), NX_TUI: 'false', DOCKER_HOST: this.#host },
         timeout: BUILD_LIMIT_MS,
         maxBuffer: 100_000_000,
@@ -80,14 +80,14 @@ export class WorkspaceCopy {
   /** Changes what is in a package's bundle. */
   async editPackage(name: string): Promise<void> {
     await appendFile(
-      join(this.#folder, 'packages', name, 'src/index.ts'),
+      join(this.#directory, 'packages', name, 'src/index.ts'),
       `\nexport const edit = '${this.#stage.id}';\n`,
     );
   }
 
   /** Has the base image run a command before anything else. */
   async runInBase(command: string): Promise<void> {
-    const path = join(this.#folder, 'images', `${this.#stage.id}-base`, 'Dockerfile');
+    const path = join(this.#directory, 'images', `${this.#stage.id}-base`, 'Dockerfile');
     const text = await readFile(path, 'utf8');
     await writeFile(
       path,
@@ -96,15 +96,15 @@ export class WorkspaceCopy {
     );
   }
 
-  /** Every image gets a name of its own: as a package, as a folder and in Dockerfiles. */
+  /** Every image gets a name of its own: as a package, as a directory and in Dockerfiles. */
   async #rename(cold: boolean): Promise<void> {
     const { id, labels } = this.#stage;
     const any = [...this.images.keys()].join('|');
     const ownLabels = Object.entries(labels).map(
       ([key, value]) => `${JSON.stringify(key)}=${JSON.stringify(value)}`,
     );
-    for (const path of await readdir(this.#folder, { recursive: true })) {
-      const file = join(this.#folder, path);
+    for (const path of await readdir(this.#directory, { recursive: true })) {
+      const file = join(this.#directory, path);
       if (basename(path) === 'package.json') {
         const text = await readFile(file, 'utf8');
         await writeFile(
@@ -123,23 +123,23 @@ export class WorkspaceCopy {
       }
     }
     for (const name of this.images.keys()) {
-      await rename(join(this.#folder, 'images', name), join(this.#folder, 'images', `${id}-${name}`));
+      await rename(join(this.#directory, 'images', name), join(this.#directory, 'images', `${id}-${name}`));
     }
   }
 
   /** What npm has installed in the workspace, with the copy's own projects in place of the workspace's. */
   async #install(): Promise<void> {
-    const modules = join(this.#folder, 'node_modules');
+    const modules = join(this.#directory, 'node_modules');
     await mkdir(join(modules, '@rollcall'), { recursive: true });
     for (const entry of await readdir(join(WORKSPACE, 'node_modules'))) {
       if (entry === '@rollcall' || (entry.startsWith('.') && entry !== '.bin')) continue;
       await symlink(join(WORKSPACE, 'node_modules', entry), join(modules, entry));
     }
     for (const group of ['packages', 'images', 'tools']) {
-      for (const name of await readdir(join(this.#folder, group))) {
-        const folder = join(this.#folder, group, name);
-        const manifest = JSON.parse(await readFile(join(folder, 'package.json'), 'utf8'));
-        await symlink(folder, join(modules, manifest.name));
+      for (const name of await readdir(join(this.#directory, group))) {
+        const directory = join(this.#directory, group, name);
+        const manifest = JSON.parse(await readFile(join(directory, 'package.json'), 'utf8'));
+        await symlink(directory, join(modules, manifest.name));
       }
     }
   }

@@ -54,7 +54,7 @@ export async function drive(
 ): Promise<{ report: DriverReport; container: TestContainer }> {
   const container = await stage.run({
     image: 'rollcall/haproxy',
-    // Over the image's own folders, so that everything is written where the balancer writes it.
+    // Over the image's own directories, so that everything is written where the balancer writes it.
     user: '0',
     cmd: ['node', ...nodeFlags, '/bench/driver.mjs', JSON.stringify(options)],
     files: { '/bench/driver.mjs': await programCode('@rollcall/bench/change-driver') },

@@ -32,7 +32,7 @@ export class CliCluster {
     const { host } = await connectEngine({ workspace: WORKSPACE });
     const [http, stats] = await threeFreePorts();
     // The directory is empty, so that the CLI does not read the workspace's compose.yaml.
-    const cwd = await stage.folder();
+    const cwd = await stage.directory();
     return new CliCluster(stage, { cwd, env: { ...outerEnvironment(), DOCKER_HOST: host } }, { http, stats });
   }
 

@@ -13,12 +13,12 @@ import type { Kind } from './tables.ts';
 import { BEFORE } from './where.ts';
 
 // Any user may write there, and the engine can copy from it.
-const [FOLDER, FILE] = ['/tmp', 'bench.cpuprofile'];
+const [DIRECTORY, FILE] = ['/tmp', 'bench.cpuprofile'];
 
 /** Makes V8 write a profile when the process exits. Node 20 does not take these from `NODE_OPTIONS`. */
 const PROFILER_FLAGS = [
   '--cpu-prof',
-  `--cpu-prof-dir=${FOLDER}`,
+  `--cpu-prof-dir=${DIRECTORY}`,
   `--cpu-prof-name=${FILE}`,
   // Half of the default, in µs: a start is short.
   '--cpu-prof-interval=500',
@@ -26,7 +26,7 @@ const PROFILER_FLAGS = [
 
 /** The profile of a process that has exited. */
 async function readProfile(container: TestContainer): Promise<CpuProfile> {
-  const text = await container.readFile(`${FOLDER}/${FILE}`);
+  const text = await container.readFile(`${DIRECTORY}/${FILE}`);
   if (text === undefined) throw new Error('The process wrote no profile. Check whether it was killed.');
   return JSON.parse(text);
 }

@@ -7,7 +7,7 @@ const mountinfo = `22 1 0:20 / / rw - ext4 /dev/vda rw
 32 22 0:42 / /srv/a\\040b/.rollcall/engineer rw - tmpfs tmpfs rw
 `;
 
-test('mounts at and below a folder are found, the latest first', () => {
+test('mounts at and below a directory are found, the latest first', () => {
   expect(mountsBelow('/srv/a b/.rollcall/engine', mountinfo)).toEqual([
     '/srv/a b/.rollcall/engine/data/overlay2/x/merged',
     '/srv/a b/.rollcall/engine',

@@ -35,13 +35,13 @@ export async function cleanLeftovers(identity: Identity, pool: string | undefine
   await rm(identity.runDirectory, { recursive: true, force: true });
 }
 
-/** The mount points at or below a folder, deepest (latest) first, from the text of /proc/self/mountinfo. */
-export function mountsBelow(folder: string, mountinfo: string): string[] {
+/** The mount points at or below a directory, deepest (latest) first, from the text of /proc/self/mountinfo. */
+export function mountsBelow(directory: string, mountinfo: string): string[] {
   return mountinfo
     .trim()
     .split('\n')
     .map((line) => unescapeOctal(line.split(' ')[4] ?? ''))
-    .filter((point) => point === folder || point.startsWith(`${folder}/`))
+    .filter((point) => point === directory || point.startsWith(`${directory}/`))
     .reverse();
 }
 
@@ -52,15 +52,15 @@ function unescapeOctal(text: string): string {
   );
 }
 
-/** Unmounts everything at or below a folder. @returns the mounts that are left */
-async function unmountBelow(folder: string): Promise<string[]> {
-  for (const point of await readMountsBelow(folder)) {
+/** Unmounts everything at or below a directory. @returns the mounts that are left */
+async function unmountBelow(directory: string): Promise<string[]> {
+  for (const point of await readMountsBelow(directory)) {
     // Lazily: the mount disappears now and is freed when its last user ends.
     await run('umount', ['-l', point]);
   }
-  return await readMountsBelow(folder);
+  return await readMountsBelow(directory);
 }
 
-async function readMountsBelow(folder: string): Promise<string[]> {
-  return mountsBelow(folder, await readFile('/proc/self/mountinfo', 'utf8'));
+async function readMountsBelow(directory: string): Promise<string[]> {
+  return mountsBelow(directory, await readFile('/proc/self/mountinfo', 'utf8'));
 }

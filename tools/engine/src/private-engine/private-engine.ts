@@ -22,7 +22,7 @@ export interface PrivateEngineStatus {
   state: 'absent' | 'stopped' | 'silent' | 'running';
   /** The value for `DOCKER_HOST`. */
   host: string;
-  /** The folder with its images, containers and log. */
+  /** The directory with its images, containers and log. */
   directory: string;
   /** The process ID of its dockerd. */
   pid?: number;

@@ -29,17 +29,17 @@ export interface Tools {
 /** The containers of one task, and the files that the report wants of them. */
 export class LabCluster {
   readonly cluster: Cluster;
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #tools: Tools;
 
-  /** @param folder of the deliverables: `task-N` */
-  static async open(folder: string, tools: Tools): Promise<LabCluster> {
-    return new LabCluster(await Cluster.open(`lab-${folder}`), folder, tools);
+  /** @param directory of the deliverables: `task-N` */
+  static async open(directory: string, tools: Tools): Promise<LabCluster> {
+    return new LabCluster(await Cluster.open(`lab-${directory}`), directory, tools);
   }
 
-  private constructor(cluster: Cluster, folder: string, tools: Tools) {
+  private constructor(cluster: Cluster, directory: string, tools: Tools) {
     this.cluster = cluster;
-    this.#folder = folder;
+    this.#directory = directory;
     this.#tools = tools;
   }
 
@@ -88,7 +88,7 @@ export class LabCluster {
   }
 
   async save(file: string, content: string | Buffer): Promise<void> {
-    await this.#tools.notebook.write(`${this.#folder}/${file}`, content);
+    await this.#tools.notebook.write(`${this.#directory}/${file}`, content);
     this.log(`wrote ${file}`);
   }
 

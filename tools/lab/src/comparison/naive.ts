@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Balancer, NodeOptions } from '@rollcall/testkit';
 import { TOOL } from '../places.ts';
 
-/** For a container of the real images that runs this in place of its services, with what is in the folder `naive`. */
+/** For a container of the real images that runs this in place of its services, with what is in the directory `naive`. */
 export async function naively(
   cmd: readonly string[],
   env: Record<string, string> = {},

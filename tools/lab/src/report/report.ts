@@ -7,20 +7,20 @@ import { filesIn } from '../notebook.ts';
 import { TOOL } from '../places.ts';
 import { blockOf, linesWith, megabytes, seconds, shorter } from './excerpts.ts';
 
-/** In the report's folder, so that the report can be written from that alone. */
+/** In the report's directory, so that the report can be written from that alone. */
 export const FIGURES_FILE = 'figures.json';
 const TEMPLATES = join(TOOL, 'report');
 const SUFFIX = '.md.hbs';
 
 /**
- * The text of README.md in a folder where the lab was played: from the templates, its files and its figures, and
+ * The text of README.md in a directory where the lab was played: from the templates, its files and its figures, and
  * nothing else.
  * @throws TemplateError
  */
-export async function reportOn(folder: string): Promise<string> {
-  const figures: Figures = JSON.parse(await readFile(join(folder, FIGURES_FILE), 'utf8'));
-  const sizes = await filesIn(folder);
-  const texts = await textsIn(folder, [...sizes.keys()]);
+export async function reportOn(directory: string): Promise<string> {
+  const figures: Figures = JSON.parse(await readFile(join(directory, FIGURES_FILE), 'utf8'));
+  const sizes = await filesIn(directory);
+  const texts = await textsIn(directory, [...sizes.keys()]);
   const { README = '', ...partials } = await readTemplates();
   const text = (path: string) => texts.get(path);
   const template = compileTemplate<object>(README, {
@@ -61,12 +61,12 @@ async function readTemplates(): Promise<Record<string, string>> {
   );
 }
 
-async function textsIn(folder: string, paths: readonly string[]): Promise<Map<string, string>> {
+async function textsIn(directory: string, paths: readonly string[]): Promise<Map<string, string>> {
   const readable = paths.filter((path) => !path.endsWith('.png'));
   return new Map(
     await Promise.all(
       readable.map(
-        async (path): Promise<[string, string]> => [path, await readFile(join(folder, path), 'utf8')],
+        async (path): Promise<[string, string]> => [path, await readFile(join(directory, path), 'utf8')],
       ),
     ),
   );

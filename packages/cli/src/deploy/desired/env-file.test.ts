@@ -7,9 +7,9 @@ import { givenVariables } from './env-file.ts';
 const warn = (warning: string) => expect.unreachable(warning);
 
 it('reads files as editors save them; later ones and --env win', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'env-file-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
-  const [windows, utf16] = [join(folder, 'windows'), join(folder, 'utf16')];
+  const directory = await mkdtemp(join(tmpdir(), 'env-file-'));
+  onTestFinished(() => rm(directory, { recursive: true }));
+  const [windows, utf16] = [join(directory, 'windows'), join(directory, 'utf16')];
   await writeFile(windows, '\uFEFFA=1\r\nB=1\r\nC=1\r\nD="a\r\nb" # c\r\n');
   await writeFile(utf16, Buffer.from('\uFEFFB=2\r\nC=2\r\n', 'utf16le'));
   const given = { 'env-file': [windows, utf16], env: { C: '3' } };

@@ -16,8 +16,8 @@ const FILES = join(dirname(fileURLToPath(import.meta.url)), 'files');
 export default async function imageGenerator(tree, given) {
   const { name, role, port, protocol } = checkOptions(given);
   const [image, handler] = [`images/${name}`, `packages/${name}-handler`];
-  for (const folder of [image, handler]) {
-    if (tree.exists(folder)) throw new Error(`name: ${folder} already exists; choose another name`);
+  for (const directory of [image, handler]) {
+    if (tree.exists(directory)) throw new Error(`name: ${directory} already exists; choose another name`);
   }
   const { version } = readJson(tree, 'package.json');
   const values = { name, role, port, protocol, version };

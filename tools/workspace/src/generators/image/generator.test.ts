@@ -88,18 +88,18 @@ test('the files pass the linter, whatever the length of the name', async () => {
     const longest = `${protocol}-with-a-name-as-long-as-allowed`.slice(0, 32);
     for (const name of [protocol.slice(0, 1), longest]) await imageGenerator(tree, { name, protocol });
   }
-  const folder = await mkdtemp(join(tmpdir(), 'rollcall-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
-  await cp(join(workspace, 'biome.json'), join(folder, 'biome.json'));
+  const directory = await mkdtemp(join(tmpdir(), 'rollcall-'));
+  onTestFinished(() => rm(directory, { recursive: true }));
+  await cp(join(workspace, 'biome.json'), join(directory, 'biome.json'));
   for (const { path, content } of tree.listChanges()) {
     if (!/^(images|packages)\//.test(path)) continue;
-    await mkdir(dirname(join(folder, path)), { recursive: true });
-    await writeFile(join(folder, path), content ?? '');
+    await mkdir(dirname(join(directory, path)), { recursive: true });
+    await writeFile(join(directory, path), content ?? '');
   }
   const { status, stdout, stderr } = spawnSync(
     join(workspace, 'node_modules/.bin/biome'),
     ['check', '--vcs-enabled=false', '--error-on-warnings', 'images', 'packages'],
-    { cwd: folder, encoding: 'utf8' },
+    { cwd: directory, encoding: 'utf8' },
   );
   expect(status, stdout + stderr).toBe(0);
 });

@@ -45,10 +45,10 @@ async function written(): Promise<Record<string, string[]>> {
   return Object.fromEntries(found.filter(([, own]) => own.length > 0));
 }
 
-function filesBelow(folder: string): string[] {
+function filesBelow(directory: string): string[] {
   // Excluded directories are not entered, because a build may be replacing them.
-  return readdirSync(join(workspace, folder), { withFileTypes: true }).flatMap((entry) => {
-    const path = `${folder}/${entry.name}`;
+  return readdirSync(join(workspace, directory), { withFileTypes: true }).flatMap((entry) => {
+    const path = `${directory}/${entry.name}`;
     if (entry.isDirectory()) return EXCLUDED.test(`${path}/`) ? [] : filesBelow(path);
     return entry.isFile() && !EXCLUDED.test(path) ? [path] : [];
   });

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 
 /**
- * Vitest's global set-up: gives the tests a temporary folder and removes it after them. Also removes the folders of
+ * Vitest's global set-up: gives the tests a temporary directory and removes it after them. Also removes the directories of
  * killed test runs.
  *
  * @returns {Promise<undefined | (() => Promise<void>)>} the tear-down after the tests
@@ -15,13 +15,13 @@ export default async function setUp() {
   for (const name of await readdir(tmpdir())) {
     const [, pid] = /^rollcall-(\d+)-/.exec(name) ?? [];
     if (!pid || isRunning(Number(pid))) continue;
-    // Another user's folder cannot be removed.
+    // Another user's directory cannot be removed.
     await rm(join(tmpdir(), name), { recursive: true, force: true }).catch(() => undefined);
   }
   // Short, as the paths of sockets in it have at most 107 bytes.
-  const folder = await mkdtemp(join(tmpdir(), own));
-  process.env['TMPDIR'] = folder;
-  return async () => await rm(folder, { recursive: true, force: true });
+  const directory = await mkdtemp(join(tmpdir(), own));
+  process.env['TMPDIR'] = directory;
+  return async () => await rm(directory, { recursive: true, force: true });
 }
 
 /** @param {number} pid */

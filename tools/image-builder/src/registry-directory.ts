@@ -3,15 +3,15 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
 /**
- * Writes a bill of materials as what `skopeo copy dir:FOLDER` pushes to a registry: an image with the document as its only
+ * Writes a bill of materials as what `skopeo copy dir:DIRECTORY` pushes to a registry: an image with the document as its only
  * layer, as cosign has it (https://github.com/sigstore/cosign/blob/main/specs/SBOM_SPEC.md).
  */
-export async function writeForRegistry(folder: string, document: string): Promise<void> {
-  await mkdir(folder, { recursive: true });
+export async function writeForRegistry(directory: string, document: string): Promise<void> {
+  await mkdir(directory, { recursive: true });
   const write = async (mediaType: string, text: string) => {
     const content = Buffer.from(text);
     const digest = createHash('sha256').update(content).digest('hex');
-    await writeFile(join(folder, digest), content);
+    await writeFile(join(directory, digest), content);
     return { mediaType, digest: `sha256:${digest}`, size: content.length };
   };
   const layer = await write('text/spdx+json', document);
@@ -22,8 +22,8 @@ export async function writeForRegistry(folder: string, document: string): Promis
   );
   const mediaType = 'application/vnd.oci.image.manifest.v1+json';
   await writeFile(
-    join(folder, 'manifest.json'),
+    join(directory, 'manifest.json'),
     JSON.stringify({ schemaVersion: 2, mediaType, config, layers: [layer] }),
   );
-  await writeFile(join(folder, 'version'), 'Directory Transport Version: 1.1\n');
+  await writeFile(join(directory, 'version'), 'Directory Transport Version: 1.1\n');
 }
