@@ -33,13 +33,13 @@ export async function nodesWithApp(
   return (await Promise.all(found)).flat();
 }
 
-/** The app's line in a line of stdout; undefined where it is not the app's. */
+/** Extracts the app's output from a line of stdout. Returns undefined if another process wrote the line. */
 function extractAppLine(bytes: Buffer, form: Form): Buffer | undefined {
   if (form === 'plain') return bytes;
   return bytes.subarray(0, PREFIX.length).equals(PREFIX) ? bytes.subarray(PREFIX.length) : undefined;
 }
 
-/** The lines so far. */
+/** Returns the lines that the app has logged so far. */
 export async function appLinesSoFar({ container, form }: NodeWithApp, engine: Engine): Promise<StdoutLine[]> {
   const lines: StdoutLine[] = [];
   for await (const { at, bytes } of engine.stdout(container.id, { follow: false })) {

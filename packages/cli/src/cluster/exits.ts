@@ -23,7 +23,7 @@ const IN_A_ROW_S = 60;
 /** TAI64N begins with seconds since 2^62 seconds before 1970: https://cr.yp.to/libtai/tai64.html */
 const LINE = /^@40([0-9a-f]{14})[0-9a-f]{8} (exitcode|signal) (\S+)$/;
 
-/** Parses the output of s6-svdt: a line for each exit, the oldest first. Undefined when there was none. */
+/** Parses the output of s6-svdt, which lists one exit per line, oldest first. Returns undefined if it is empty. */
 export function parseExits(service: string, output: string): Exits | undefined {
   const exits = output.split('\n').flatMap((line) => {
     const [, at = '', kind, value] = LINE.exec(line) ?? [];
@@ -62,7 +62,7 @@ export class ExitWatch {
   readonly #engine: Engine;
   readonly #known = new Map<string, { readonly since: number; readonly exits: Exits | undefined }>();
   /** The time of each service's last ignored exit. */
-  readonly #forgiven = new Map<string, number | undefined>();
+  readonly #ignored = new Map<string, number | undefined>();
 
   constructor(engine: Engine) {
     this.#engine = engine;
@@ -71,7 +71,7 @@ export class ExitWatch {
   /** Ignores all exits so far. */
   ignorePast({ id }: FoundContainer): void {
     for (const [key, { exits }] of this.#known) {
-      if (key.startsWith(`${id} `)) this.#forgiven.set(key, exits?.lastAt);
+      if (key.startsWith(`${id} `)) this.#ignored.set(key, exits?.lastAt);
     }
   }
 
@@ -83,7 +83,7 @@ export class ExitWatch {
       const isUnchanged = known ? known.since === since : up;
       const exits = isUnchanged ? known?.exits : await readExits(this.#engine, container, name);
       this.#known.set(key, { since, exits });
-      return exits && exits.lastAt !== this.#forgiven.get(key) ? [exits] : [];
+      return exits && exits.lastAt !== this.#ignored.get(key) ? [exits] : [];
     });
     return (await Promise.all(all)).flat();
   }
@@ -136,7 +136,7 @@ export function exitsText({ service, count, how }: Exits): string {
   return `${whose} exited with ${how}${timesText(count)}`;
 }
 
-/** `, 3 times`; empty for once. */
+/** Returns a suffix such as `, 3 times`, or an empty string for a single occurrence. */
 export function timesText(count: number): string {
   return count > 1 ? `, ${count} times` : '';
 }

@@ -51,7 +51,7 @@ const PRINT_STATUS: PolledProgram = {
   loop: ['/opt/rollcall/bin/busybox', 'sh', '-c', STATUS_LOOP],
 };
 
-/** A node's status; undefined as in `Statuses`. */
+/** Returns undefined if the node is not running, has no status yet, or has an incompatible one. */
 export async function readStatus(engine: Engine, { id }: FoundContainer): Promise<ReadStatus | undefined> {
   const text = await pollProgram(engine, id, PRINT_STATUS);
   const parsed = v.safeParse(v.pipe(v.string(), v.parseJson(), nodeStatus), text);
@@ -163,7 +163,7 @@ const balancerViewSchema = v.object({
 /** Views by balancer. A value is undefined if the balancer has none yet, or has an incompatible one. */
 export type BalancerViews = ReadonlyMap<string, BalancerView | undefined>;
 
-/** A balancer's view, from its status; undefined as in `BalancerViews`. */
+/** Returns undefined if the status contains no balancer view, or an incompatible one. */
 export function balancerView(status: ReadStatus | undefined): BalancerView | undefined {
   const parsed = v.safeParse(balancerViewSchema, status?.roleStatus);
   return parsed.success ? parsed.output : undefined;

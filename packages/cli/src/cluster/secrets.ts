@@ -47,7 +47,7 @@ export async function givenSecrets(
   return await versionSecrets(contents, containers, engine);
 }
 
-/** Gives each content a version ID: the one that it has in one of the containers, or a new one. */
+/** Assigns each secret a version ID. It reuses the ID from a container that has the same content. */
 export async function versionSecrets(
   contents: ReadonlyMap<string, Buffer>,
   containers: readonly FoundContainer[],

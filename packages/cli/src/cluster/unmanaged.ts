@@ -53,7 +53,7 @@ export function unmanagedCandidates({
 /** Finds unmanaged nodes repeatedly, and caches what does not change. */
 class UnmanagedNodes {
   readonly #engine: Engine;
-  /** Whether containers of an image are nodes, by its ID. */
+  /** Whether each image contains the Rollcall runtime, keyed by image ID. */
   readonly #images = new Map<string, Promise<boolean>>();
   /** The nodes that have reported their status, by container ID. */
   readonly #reported = new Map<string, FoundContainer>();

@@ -37,7 +37,7 @@ export function dropsCmd(spec: CommandSpec, image: ImageConfig): boolean {
   return (isOverridden ? nodeCmd(image) : appCmd(spec, image)) !== undefined;
 }
 
-/** Where ROLLCALL_COMMAND names the app, a CMD is something else, such as a setup script that runs /init. */
+/** If ROLLCALL_COMMAND specifies the app, the CMD has another purpose, such as a setup script that runs /init. */
 function appCmd({ env }: CommandSpec, image: ImageConfig): readonly string[] | undefined {
   return { ...variablesOf(image), ...env }[COMMAND]?.trim() ? undefined : nodeCmd(image);
 }
@@ -95,7 +95,7 @@ function recordedEntrypoint(spec: Pick<Spec, 'image'>, image: ImageConfig): stri
   });
 }
 
-/** For images/runtime/build/in-container.c, which splits a command line as xargs does. */
+/** Escapes an argument for images/runtime/build/in-container.c, which splits a command line as xargs does. */
 function quote(word: string): string {
   return word === '' ? "''" : word.replace(/[\s'"\\]/g, '\\$&');
 }

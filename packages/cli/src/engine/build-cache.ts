@@ -11,7 +11,7 @@ const record = v.object({
   Description: v.optional(v.string(), ''),
   Size: v.number(),
   CreatedAt: v.string(),
-  /** Before API 1.42. */
+  /** API versions before 1.42 use this field instead of `Parents`. */
   Parent: v.nullish(v.string()),
   Parents: v.nullish(v.array(v.string())),
   /** Docker 23 to 28 send the key with this space. */
@@ -22,7 +22,7 @@ const diskUsage = v.object({ BuildCache: v.nullish(v.array(record), []) });
 export type CacheRecord = v.InferOutput<typeof record>;
 
 export interface WrapBuild {
-  /** By the engine's clock. */
+  /** The start of the build, according to the engine's clock. */
   readonly startedAt: Date;
   /** The size of the runtime's image in bytes. */
   readonly runtimeSize: number;
@@ -43,7 +43,7 @@ export async function pruneWrapCache(docker: Docker, build: WrapBuild): Promise<
   });
 }
 
-/** The IDs of the new record with the runtime's copy, and of the new records below and above it. */
+/** Returns the IDs of the new record that holds the runtime's copy, and of its new ancestors and descendants. */
 export function recordsOfWrap(
   records: readonly CacheRecord[],
   { startedAt, runtimeSize }: WrapBuild,

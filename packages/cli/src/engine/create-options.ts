@@ -110,7 +110,7 @@ function serviceVariables({ service, routes }: Spec): Environment {
   };
 }
 
-/** The image is part of it, because a spec need not have a release number. */
+/** The value includes the image ID, because a spec may have no release number. */
 function releaseVariable({ spec, imageId }: DesiredContainer): Environment {
   const image = shortId(imageId);
   return { X_ROLLCALL_RELEASE: spec.release === undefined ? image : `${spec.release}-${image}` };

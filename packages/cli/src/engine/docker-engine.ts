@@ -44,7 +44,7 @@ export class DockerEngine extends DockerImageStore implements Engine {
   readonly variables: DockerVariables;
   readonly volumes = new DockerVolumeStore(this.docker, this.host, () => this.anyImage());
   readonly processes = new DockerProcesses(this.docker, this.host);
-  /** By image ID, and by whether the root is read-only. */
+  /** Cached by image ID and by whether the root filesystem is read-only. */
   readonly #defaults = new Map<string, Promise<ContainerDefaults>>();
 
   constructor(docker: Docker, host: string, variables: DockerVariables = { DOCKER_HOST: host }) {
@@ -68,7 +68,7 @@ export class DockerEngine extends DockerImageStore implements Engine {
   }
 
   async networkMode(id: string): Promise<string> {
-    // Podman's list of containers does not have it.
+    // Podman omits the network mode from its container list.
     const inspected = this.docker.getContainer(id).inspect();
     return (await this.ask('inspect a container', inspected)).HostConfig.NetworkMode ?? '';
   }
@@ -179,7 +179,7 @@ export class DockerEngine extends DockerImageStore implements Engine {
     return id;
   }
 
-  /** @param reference the `referenceFor` the container */
+  /** @param reference the image reference that `referenceFor` returned for the container */
   protected async containerDefaults(
     { imageId, spec }: DesiredContainer,
     reference: string,

@@ -38,7 +38,7 @@ const NO_NAME = '<none>';
 export class DockerImageStore implements ImageStore {
   readonly host: string;
   readonly docker: Docker;
-  /** The IDs of substitutes for deleted images, by their kept names: containers are created concurrently. */
+  /** The IDs of substitutes for deleted images, keyed by kept name. Concurrent creations share one recovery. */
   readonly #substitutes = new Map<string, Promise<string>>();
 
   constructor(docker: Docker, host: string) {
@@ -196,9 +196,9 @@ export class DockerImageStore implements ImageStore {
       this.#substitutes.set(kept, substitute);
       return await substitute;
     }
-    // An untagged image has no tag that could move, and would be deleted with this one.
+    // Skip untagged images: a rebuild cannot move their tag, and removing the kept tag would delete them.
     if (image.RepoTags?.length && !image.RepoTags.includes(kept)) await this.tagImage(imageId, kept);
-    // Lists of containers show the name, if the image was given by it.
+    // Prefer the name, because `docker ps` shows the reference that the container was created from.
     return (await this.imageId(spec.image)) === imageId ? spec.image : imageId;
   }
 
@@ -230,7 +230,7 @@ export class DockerImageStore implements ImageStore {
 
   /** An image for a container that is never started. */
   protected async anyImage(): Promise<string> {
-    // Listing takes time for every image of the engine.
+    // Try the usual name first, because listing is slow on an engine with many images.
     const usual = await this.imageId('rollcall/haproxy');
     if (usual !== undefined) return usual;
     const images = await this.ask('list its images', this.docker.listImages());
@@ -284,17 +284,17 @@ export class DockerImageStore implements ImageStore {
   }
 
   /** Awaits an API call. Returns undefined for the listed statuses, which mean "not found" or "nothing to do". */
-  protected ask<T>(what: string, answer: Promise<T>): Promise<T>;
-  protected ask<T>(what: string, answer: Promise<T>, nothing: readonly number[]): Promise<T | undefined>;
+  protected ask<T>(what: string, response: Promise<T>): Promise<T>;
+  protected ask<T>(what: string, response: Promise<T>, ignored: readonly number[]): Promise<T | undefined>;
   protected async ask<T>(
     what: string,
-    answer: Promise<T>,
-    nothing: readonly number[] = [],
+    response: Promise<T>,
+    ignored: readonly number[] = [],
   ): Promise<T | undefined> {
     try {
-      return await answer;
+      return await response;
     } catch (error) {
-      if (nothing.includes(statusOf(error) ?? 0)) return undefined;
+      if (ignored.includes(statusOf(error) ?? 0)) return undefined;
       throw engineError(this.host, what, error);
     }
   }

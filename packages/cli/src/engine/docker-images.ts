@@ -93,7 +93,7 @@ export async function hasScandir(docker: Docker, image: string): Promise<boolean
   return await withUnstartedContainer(docker, { Image: image }, containerHasScandir);
 }
 
-/** As `hasScandir`, for a container in any state. */
+/** Like `hasScandir`, but for a container in any state. */
 export async function containerHasScandir(container: Container): Promise<boolean> {
   try {
     await container.infoArchive({ path: '/opt/rollcall/scandir' });
@@ -104,7 +104,7 @@ export async function containerHasScandir(container: Container): Promise<boolean
   }
 }
 
-/** As `ImageStore.imageLayers`. */
+/** Implements `ImageStore.imageLayers`. */
 export async function listLayers(docker: Docker): Promise<string[][]> {
   const queue = await docker.listImages();
   const layers: string[][] = [];

@@ -10,14 +10,14 @@ import type { AttachedProcess, ExecOptions, Processes } from './processes.ts';
 /** The Engine API cannot signal an exec, so a second one finds its processes by this variable. */
 const EXEC_ID = 'ROLLCALL_EXEC_ID';
 /**
- * Fails if it finds none. Parents come first, so that a shell does not see its child exit before it gets the signal
- * itself.
+ * Signals the processes of an exec, and fails if it finds none. Parents are signaled first, so that a shell
+ * does not see its child exit before it receives the signal itself.
  */
 const SIGNAL_SCRIPT = `status=1
 for file in $($3 grep -ls "$1" /proc/[0-9]*/environ | $3 sort -t / -k 3 -n); do
   process=\${file%/*}; kill -s "$2" "\${process##*/}" && status=0
 done; exit $status`;
-/** A node's image may have no shell of its own, and a plain container has only that. */
+/** Try BusyBox first, because a node's image may have no shell. A plain container has only its image's tools. */
 const TOOL_PREFIXES = [['/opt/rollcall/bin/busybox'], []];
 
 export class DockerProcesses implements Processes {

@@ -5,7 +5,7 @@ import { withUnstartedContainer } from './unstarted-container.ts';
 import type { VolumeDefinition, VolumeStore } from './volume-store.ts';
 
 const MOUNT_POINT = '/rollcall-volume';
-/** On the temporary containers. Its value is the name of the volume. */
+/** Marks temporary containers. Its value is the name of the volume. */
 const VOLUME_LABEL = 'rollcall.volume';
 /** A temporary container that is older than this was left by an interrupted command. */
 const LEFTOVER_SECONDS = 60;

@@ -44,15 +44,15 @@ export function isPortTaken(message: string): boolean {
 }
 
 /** Podman reports these causes if a container exits before or during an exec. */
-const ENDED = ['container state improper', 'no such exec session'];
+const EXITED_CAUSES = ['container state improper', 'no such exec session'];
 /** Docker's message if a container exits between the creation and the start of an exec. */
-const JUST_ENDED = /\bContainer \w+ is not running\b/i;
+const EXITED_MESSAGE = /\bContainer \w+ is not running\b/i;
 
 /** Whether an exec failed because the container is not running. Engines may respond with 500 in that case. */
 export function isNotRunning(error: unknown): boolean {
   const { json } = error as { json?: { cause?: string } };
   if ([404, 409].includes(statusOf(error) ?? 0)) return true;
-  return ENDED.includes(json?.cause ?? '') || JUST_ENDED.test(engineMessage(error));
+  return EXITED_CAUSES.includes(json?.cause ?? '') || EXITED_MESSAGE.test(engineMessage(error));
 }
 
 /** The engine's own message, without the client's additions. */

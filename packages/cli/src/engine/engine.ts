@@ -66,9 +66,9 @@ export interface FileForContainer {
 export interface LogOptions {
   /** Follow the log until the container exits. */
   readonly follow: boolean;
-  /** Only this many of the last lines. */
+  /** The number of lines to return from the end of the log. */
   readonly tail: number | 'all';
-  /** Only this stream. The engine applies `tail` first, to both. */
+  /** Return only this stream. The engine applies `tail` to both streams before it filters. */
   readonly stream?: 'stdout' | 'stderr';
   /** Begin each line with the engine's time. */
   readonly timestamps?: boolean;
@@ -118,7 +118,7 @@ export interface Engine extends ImageStore {
   createNetwork(name: string, labels: Readonly<Record<string, string>>, ipv6Subnet?: string): Promise<void>;
   removeNetwork(id: string): Promise<void>;
   connect(network: string, containerId: string, aliases?: readonly string[]): Promise<void>;
-  /** Does nothing when either is gone, or they are not connected. */
+  /** Does nothing if the network or the container no longer exists, or if they are not connected. */
   disconnect(network: string, containerId: string): Promise<void>;
   /** Returns a container's initial configuration; undefined if it no longer exists. */
   creation(id: string): Promise<ContainerCreation | undefined>;

@@ -56,7 +56,7 @@ export function plainOptions({ command, entrypoint, service = '', extras = {} }:
   };
 }
 
-/** The engine takes 0 and an empty test to mean the image's value. */
+/** The engine uses the image's value for options that are 0 and for an empty test. */
 function healthOptions(health: NonNullable<ExtraSettings['healthcheck']>) {
   const {
     test = [],

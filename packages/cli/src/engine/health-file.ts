@@ -37,7 +37,10 @@ export function isOwnCheck(command: readonly string[]): boolean {
   return command.some((word) => word.includes('/opt/rollcall/'));
 }
 
-/** The file for a node whose `healthcheck` replaces or disables its image's. A read-only root cannot take it. */
+/**
+ * Returns the health file for a node whose `healthcheck` replaces or disables its image's. The file cannot be
+ * copied into a read-only root filesystem.
+ */
 export function healthOverride({ extras, readOnly }: Spec) {
   if (!extras?.healthcheck?.test || readOnly) return undefined;
   const content = healthText(extraOptions(extras).Healthcheck) ?? 'null\n';

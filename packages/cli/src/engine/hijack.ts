@@ -22,10 +22,9 @@ export async function attachTo(docker: Docker, id: string): Promise<Duplex> {
 }
 
 /**
- * The engine closes the connection when the command exits. If it leaves input unread, the kernel reports a reset instead
- * of the end. Any other reset is a lost connection, and makes the output throw.
- *
- * @param isRunning asks the engine about the command
+ * The engine closes the connection when the command exits. If the command leaves input unread, the kernel
+ * reports a reset instead of EOF. Any other reset is a lost connection, and makes the output throw.
+ * @param isRunning queries the engine for the command's state
  */
 export function streamsOf(socket: Duplex, hasTerminal: boolean, isRunning: () => Promise<boolean>): Streams {
   let hasInput = false;
@@ -52,7 +51,7 @@ export function streamsOf(socket: Duplex, hasTerminal: boolean, isRunning: () =>
 }
 
 function isReset(error: unknown): boolean {
-  // The advice has the other lines of stderr, whose order varies.
+  // `advice` contains the remaining lines of stderr, whose order varies.
   if (error instanceof SshError) return DIAL_STDIO_RESET.test([error.message, ...error.advice].join('\n'));
   return (error as NodeJS.ErrnoException).code === 'ECONNRESET';
 }

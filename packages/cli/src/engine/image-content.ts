@@ -7,7 +7,7 @@ import type Dockerode from 'dockerode';
 import { MADE_FROM } from './wrap-label.ts';
 
 export type InspectedImage = Dockerode.ImageInspectInfo;
-/** With what API 1.48 adds for the containerd image store. */
+/** Includes the field that API 1.48 adds for the containerd image store. */
 export type InspectedContainer = Dockerode.ContainerInspectInfo & {
   readonly ImageManifestDescriptor?: { readonly digest: string } | null;
 };

@@ -1,4 +1,4 @@
-/** Tells an image that was built or loaded on an engine from one that it pulled. */
+/** Distinguishes images that were built or loaded on an engine from those that it pulled. */
 import { type Docker, inspectInRegistry } from '@rollcall/docker';
 import { namesRegistry, repositoryName } from '../model/image-name.ts';
 import type { InspectedImage } from './image-content.ts';

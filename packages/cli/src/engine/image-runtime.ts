@@ -1,15 +1,15 @@
 import type { ImageConfig } from '../model/image-config.ts';
 
-/** Where every image of Rollcall has its programs. */
+/** The directory of the runtime in every Rollcall image. */
 const RUNTIME = '/opt/rollcall/';
 const LABEL = 'rollcall.inputs';
 const TITLE = 'org.opencontainers.image.title';
-/** The bottom layer has the label, too, but no programs. */
+/** The base image also has the label, but does not contain the runtime. */
 const WITHOUT_RUNTIME = 'rollcall/os';
 
 /**
- * Whether a container of an image runs a node. An image `FROM` one of Rollcall's has its label, its health check and
- * its entrypoint. Any of them will do, as a Dockerfile may replace the others.
+ * Whether an image's containers run a node. An image derived from a Rollcall image inherits its label, health
+ * check and entrypoint. One of them is sufficient, because a Dockerfile may override the others.
  */
 export function hasRuntime({ Labels, Healthcheck, Entrypoint }: ImageConfig): boolean {
   return (

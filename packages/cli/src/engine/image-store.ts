@@ -24,16 +24,19 @@ export interface ImageContent {
   readonly architecture: string;
 }
 
-/** A `local` image was built or loaded, and is in no registry. It is `unknown` if only the registry could tell, and fails to. */
+/**
+ * A `local` image was built or loaded, and is not in its registry. The origin is `unknown` if a required
+ * registry lookup fails.
+ */
 export type ImageOrigin = 'registry' | 'local' | 'unknown';
 
 /** The images of an engine. The methods throw as those of `Engine` do. */
 export interface ImageStore {
-  /** The ID of an image; undefined where the engine does not have it. */
+  /** Returns an image's ID; undefined if the image is missing. */
   imageId(name: string): Promise<string | undefined>;
-  /** The variables that an image sets; none where the engine does not have it. */
+  /** Returns an image's environment variables; empty if the image is missing. */
   imageVariables(name: string): Promise<Environment>;
-  /** The paths of an image's VOLUME instructions; none where the engine does not have it. */
+  /** Returns the paths of an image's VOLUME instructions; empty if the image is missing. */
   imageVolumes(name: string): Promise<string[]>;
   /**
    * Whether an image contains the Rollcall runtime, so that its containers are nodes.
@@ -41,9 +44,9 @@ export interface ImageStore {
    * @param image a name or an ID, also that of a deleted image which still has containers
    */
   hasRuntime(image: string): Promise<boolean>;
-  /** Undefined where the engine does not have the image. */
+  /** Returns undefined if the image is missing. */
   imageContent(name: string): Promise<ImageContent | undefined>;
-  /** The instructions that built an image, the last one first; none where the engine does not have it. */
+  /** Returns the instructions that built an image, newest first; empty if the image is missing. */
   imageHistory(name: string): Promise<string[]>;
   /** Returns the engine's architecture, spelled as in `ImageContent`. */
   architecture(): Promise<string>;
@@ -79,7 +82,7 @@ export interface ImageStore {
   tagImage(image: string, name: string): Promise<void>;
   /** Removes a tag, and the image with its last tag. It is idempotent. */
   removeImage(name: string): Promise<void>;
-  /** As `removeImage`, but it also does nothing where a container or another image needs the image. */
+  /** Like `removeImage`, but does nothing if a container or another image needs the image. */
   removeUnusedImage(name: string): Promise<void>;
   /**
    * Builds one of Rollcall's images and its missing parents from a directory with the sources.
@@ -87,7 +90,7 @@ export interface ImageStore {
    * @throws CliError also `BUILD_FAILED`
    */
   buildCarried(directory: string, image: string, onStep: (line: string) => void): Promise<void>;
-  /** All images but intermediate ones. */
+  /** Lists all images except intermediate ones. */
   images(): Promise<ListedImage[]>;
   /** Exports images with their tags, like `docker save`. */
   saveImages(names: readonly string[]): Promise<NodeJS.ReadableStream>;

@@ -1,4 +1,4 @@
-/** Reads what the Engine API reports of containers. */
+/** Parses the Engine API's container summaries and inspection results. */
 import type Dockerode from 'dockerode';
 import type { ContainerState } from '../model/container.ts';
 import type { EngineContainer } from '../model/engine-container.ts';

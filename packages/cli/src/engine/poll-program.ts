@@ -22,7 +22,7 @@ const IDLE_MS = 5_000;
 /** The loop of a paused container never responds, whereas the engine rejects a new exec at once. */
 const RESPONSE_TIMEOUT_MS = 3_000;
 
-/** By container and program. */
+/** The active pollers of each engine, keyed by container ID and loop command. */
 const pollers = new WeakMap<Engine, Map<string, Poller>>();
 
 /**
@@ -62,7 +62,7 @@ class Poller {
 
   async request(): Promise<string | undefined> {
     this.#idle.refresh();
-    // The caller's fallback reports an engine that fails.
+    // Engine errors are ignored here, because the caller's fallback reports them.
     this.#loop ??= this.#open().then(
       (connection) => connection && new Loop(connection),
       () => undefined,

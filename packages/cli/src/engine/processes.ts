@@ -22,7 +22,7 @@ export interface AttachedProcess {
 
 export interface ExecOptions {
   readonly command: readonly string[];
-  /** In addition to the container's variables. */
+  /** Variables to add to the container's environment. */
   readonly env: Environment;
   /** The default is the container's user. */
   readonly user: string | undefined;

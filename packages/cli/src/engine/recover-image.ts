@@ -6,12 +6,12 @@ import { type Docker, progressError } from '@rollcall/docker';
 import { extract, pack } from 'tar-stream';
 import type { InspectedContainer } from './image-content.ts';
 
-/** The kind of a change in `docker diff`. */
+/** The value of `Kind` for an added file in `docker diff`. */
 const ADDED = 1;
 
-/** What a container was given when it was created, and an image made from it must not pass on. */
+/** The settings that a container received at creation, which a recovered image must not inherit. */
 export interface ContainerOnly {
-  /** As NAME=VALUE. */
+  /** Entries have the form NAME=VALUE. */
   readonly Env: readonly string[];
   readonly Labels: Readonly<Record<string, string>>;
 }
@@ -33,7 +33,7 @@ export async function recoverImage(
   const added = new Set(changes.filter(({ Kind }) => Kind === ADDED).map(({ Path }) => Path));
   const files = await importFiles(docker, withoutPaths(await source.export(), added));
   try {
-    // An import takes its configuration as Dockerfile lines; a commit takes it as it is.
+    // An import accepts configuration only as Dockerfile instructions, whereas a commit copies it unchanged.
     const { Entrypoint, Cmd, User, WorkingDir, Healthcheck, ExposedPorts, Volumes } = Config;
     const { StopSignal } = Config as { StopSignal?: string };
     const configured = await docker.createContainer({

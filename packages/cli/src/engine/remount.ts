@@ -1,7 +1,7 @@
 import type Dockerode from 'dockerode';
 import { type Mount, mountPath } from '../model/mounts.ts';
 
-/** Letters of a container's ID that the engine uses as its default host name, and as an alias. */
+/** The length of the ID prefix that the engine uses as a container's default host name and as an alias. */
 const SHORT_ID = 12;
 
 /** How to create a container again. The Engine API before 1.44 takes only one network at creation. */

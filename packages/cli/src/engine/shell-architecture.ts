@@ -10,7 +10,7 @@ const MACHINES = new Map([
   [183, 'arm64'],
 ]);
 
-/** As `ImageStore.shellArchitecture`. */
+/** Implements `ImageStore.shellArchitecture`. */
 export async function shellArchitecture(docker: Docker, image: string): Promise<string | undefined> {
   return await withUnstartedContainer(docker, { Image: image }, async (container) => {
     const path = (await statPath(container, SHELL)).linkTarget || SHELL;

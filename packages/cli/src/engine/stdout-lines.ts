@@ -5,8 +5,8 @@ const NEWLINE = 0x0a;
 const SPACE = 0x20;
 
 /**
- * The lines of a container's stdout, from a log with timestamps. The engine splits long lines into several frames, each
- * with its own timestamp, so these are taken out of frames, not of lines.
+ * Yields the lines of a container's stdout from a log with timestamps. The engine splits long lines into
+ * several frames, each with its own timestamp, so timestamps are stripped per frame rather than per line.
  */
 export async function* stdoutLines(chunks: Chunks): AsyncGenerator<StdoutLine> {
   let at = '';

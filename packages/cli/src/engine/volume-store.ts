@@ -16,6 +16,6 @@ export interface VolumeStore {
   readFiles(name: string): Promise<Map<string, string>>;
   /** Writes files that only root can read, in this order. The volume must exist. */
   writeFiles(name: string, files: ReadonlyMap<string, string>): Promise<void>;
-  /** Deletes a volume of Rollcall's own, even if an interrupted command has left it mounted. */
+  /** Deletes one of Rollcall's volumes, even if an interrupted command has left it mounted. */
   discard(name: string): Promise<void>;
 }

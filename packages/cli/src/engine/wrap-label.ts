@@ -12,7 +12,7 @@ export interface WrapLabel {
   readonly dockerfile: string;
   /** The name that the wrapped image was given. */
   readonly tag: string;
-  /** The name of the original image. Version 0.1.0 recorded neither this nor the following. */
+  /** The name of the original image. Version 0.1.0 did not record this field or the ones after it. */
   readonly source?: string;
   /** The content digest of the original image. */
   readonly content?: string;
@@ -24,7 +24,7 @@ export interface WrapLabel {
 
 type Labels = Readonly<Record<string, string>> | null | undefined;
 
-/** An array, of which version 0.1.0 reads the first four items. */
+/** The label is an array, because version 0.1.0 reads its first four items by position. */
 const schema = v.pipe(
   v.string(),
   v.parseJson(),
@@ -44,7 +44,7 @@ export function wrapLabels(label: Required<WrapLabel>): Record<string, string> {
   return { [MADE_FROM]: JSON.stringify([finishedId, runtimeId, dockerfile, tag, more]) };
 }
 
-/** Undefined where the label is missing or unreadable. */
+/** Returns undefined if the label is missing or invalid. */
 export function parseWrapLabel(labels: Labels): WrapLabel | undefined {
   const parsed = v.safeParse(schema, labels?.[MADE_FROM]);
   if (!parsed.success) return undefined;

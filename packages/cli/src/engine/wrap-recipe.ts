@@ -60,7 +60,7 @@ function nulTerminated(words: readonly string[]): string {
   return words.map((word) => `${word}\0`).join('');
 }
 
-/** The first real-time signal that a program can use: glibc and musl keep some below it. */
+/** The first real-time signal that a program can use. glibc and musl reserve some below it. */
 const SIGRTMIN = 34;
 
 /**

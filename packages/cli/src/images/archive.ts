@@ -26,10 +26,10 @@ const configFile = v.pipe(
 export interface ArchivedImage {
   /** The name without `rollcall/`, such as `webapp`. */
   readonly name: string;
-  /** As the archive spells it: `docker.io/rollcall/webapp:latest`. */
+  /** The full name in the archive, such as `docker.io/rollcall/webapp:latest`. */
   readonly tag: string;
   readonly version: string;
-  /** As Docker names it: `amd64`, `arm64`. */
+  /** The architecture in Docker's spelling, such as `amd64` or `arm64`. */
   readonly architecture: string | undefined;
 }
 
@@ -38,8 +38,7 @@ const LARGEST = 1_000_000;
 
 /**
  * Writes an image archive atomically, and compresses it if the file name ends with `gz`.
- *
- * @throws CliError `FILE_UNFIT` where the file cannot be written
+ * @throws CliError `FILE_UNFIT` if the file cannot be written
  */
 export async function writeArchive(file: string, images: NodeJS.ReadableStream): Promise<void> {
   const part = `${file}.part`;

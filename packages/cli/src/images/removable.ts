@@ -25,7 +25,7 @@ export function ownNames(images: readonly EngineImage[]): string[] {
   );
 }
 
-/** The containers of the images with these names, which have to be removed before them. */
+/** Returns the containers that must be removed before these images can be. */
 export function dependentContainers(
   names: readonly string[],
   images: readonly EngineImage[],

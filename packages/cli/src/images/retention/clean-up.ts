@@ -25,7 +25,7 @@ export async function cleanUpImages(engine: Engine, cluster: string, progress: P
     }
     const { keep, remove } = planRetention(cluster, images, wrapped, containers);
     for (const id of keep) await engine.tagImage(id, keptName(cluster, id)).catch(warn);
-    // One by one, as the engine fails on layers that another removal is deleting.
+    // Remove them sequentially, because the engine fails on layers that a concurrent removal is deleting.
     for (const name of remove) await engine.removeUnusedImage(name).catch(warn);
   } catch (error) {
     warn(error);

@@ -15,7 +15,7 @@ export async function withEqualImage(
   return isEqual ? { ...container, imageId } : container;
 }
 
-/** As `withEqualImage`, each container with the image that is desired for its service under the same name. */
+/** Applies `withEqualImage` to each container, using the desired image with the same name and service. */
 export async function withEqualImages(
   containers: readonly FoundContainer[],
   desired: readonly Pick<DesiredContainer, 'spec' | 'imageId'>[],

@@ -17,8 +17,8 @@ export interface RetentionPlan {
 }
 
 /**
- * @param wrapped IDs of the images that wrapping made; images built on those have the same labels
- * @param containers all on the engine
+ * @param wrapped the IDs of wrapped images; labels cannot identify them, because derived images inherit those
+ * @param containers all containers on the engine
  */
 export function planRetention(
   cluster: string,
@@ -53,7 +53,7 @@ export function planRetention(
   const dangling = images.filter(
     ({ id, names, hasDigest }) => names.length === 0 && !hasDigest && wrapped.has(id) && !inUse.has(id),
   );
-  // An untagged image has no tag that could move, and would be deleted with this one.
+  // Skip untagged images: a rebuild cannot move their tag, and removing the kept tag would delete them.
   const unkept = images.filter(
     (image) => needed.has(shortId(image.id)) && image.names.length > 0 && !isKeptAs(image, cluster),
   );
@@ -64,7 +64,10 @@ function isKeptAs({ id, names }: ListedImage, cluster: string): boolean {
   return names.some((name) => isSameName(name, keptName(cluster, id)));
 }
 
-/** The name that `up` or `deploy` gave to a wrapped image; undefined if the user asked for it, or it has moved. */
+/**
+ * The name that `up` or `deploy` generated for a wrapped image; undefined if the user requested the wrap, or
+ * if the tag has moved.
+ */
 function automaticName({ names, labels }: ListedImage): string | undefined {
   const label = parseWrapLabel(labels);
   return label?.isAutomatic ? names.find((name) => isSameName(name, label.tag)) : undefined;

@@ -30,7 +30,7 @@ export class Upload {
     this.#host = host;
   }
 
-  /** @param layers those in the archive */
+  /** @param layers the layers that the archive contains */
   async send(archive: Readable, layers: readonly SavedLayer[]): Promise<void> {
     for (const layer of layers) this.#layers.add(layer);
     const isCompressed = layers.length > 0 && layers.every(({ compression }) => compression);

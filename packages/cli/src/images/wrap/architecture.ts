@@ -2,7 +2,7 @@ import type { ImageContent } from '../../engine/image-store.ts';
 
 type Built = Pick<ImageContent, 'architecture'>;
 
-/** Not an error, because an engine with emulation runs such images. Undefined where everything matches. */
+/** Returns a warning if the architectures differ. It is not an error, because emulation can run such images. */
 export function architectureWarning(
   name: string,
   image: Built,

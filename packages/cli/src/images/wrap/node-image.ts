@@ -148,8 +148,8 @@ function configuredPort({ [PORT]: port }: Environment): AppPort | undefined {
 }
 
 /**
- * Undefined where the image itself or each container sets the variable. A service's port is not built into an automatic
- * wrap, so that a web service and its worker share one image.
+ * Returns undefined if the image or each container sets the variable. A service's port is not built into an
+ * automatic wrap, so that a web service and its worker share one image.
  */
 function resolvePort(
   { config }: LocalImage,

@@ -7,13 +7,13 @@ const IMAGE_ID = /^(?:sha256:)?([0-9a-f]{12,64})$/;
 
 interface Naming {
   readonly tag: string;
-  /** As in `WrapLabel`. */
+  /** See `WrapLabel.isAutomatic`. */
   readonly isAutomatic: boolean;
 }
 
 /**
- * @param name of the original image
- * @throws CliError `NAME_TAKEN` when `rollcall wrap` would overwrite an image that the user did not name
+ * @param name the name of the original image
+ * @throws CliError `NAME_TAKEN` if `rollcall wrap` would overwrite an image that the user did not specify
  */
 export async function chooseTag(
   store: ImageStore,
@@ -30,7 +30,7 @@ export async function chooseTag(
   const { source = name } = label ?? {};
   const isOfThisImage = label?.tag === tag && (IMAGE_ID.test(source) || defaultTag(source) === tag);
   if (isOfThisImage && (await isWrapped(store, holder.id, holder.config.Labels))) {
-    // A name that the user once asked for is never removed.
+    // Once the user has requested a tag, it is never removed automatically.
     return { tag, isAutomatic: isAutomatic && label.isAutomatic === true };
   }
   if (isAutomatic) return { tag: defaultTag(digest), isAutomatic };
