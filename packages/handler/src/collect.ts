@@ -1,6 +1,6 @@
 /**
- * Run by `/init` where ROLLCALL_SYSLOG is set, before any service starts: the lines of all services go to the log
- * shipping, which sends them to a collector, too.
+ * `/init` runs this before any service starts if ROLLCALL_SYSLOG is set. It routes the output of all services
+ * through log shipping, which sends a copy to the collector.
  */
 import { writeSettings } from '@rollcall/log-shipping';
 import { collectLines } from '@rollcall/supervision';
@@ -11,7 +11,10 @@ import { loadRole } from './role.ts';
 import { settings } from './settings.ts';
 import { joinVariables } from './variable.ts';
 
-/** A container has 1 s more than its node needs to stop; the rest of it is for the end of the container itself. */
+/**
+ * The container's stop timeout is 1 s longer than the node needs. Log shipping may use this part of that
+ * second; the container needs the rest to exit.
+ */
 const RESERVE_MS = 400;
 
 try {

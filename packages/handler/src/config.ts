@@ -32,8 +32,8 @@ export function readValue<Value>(variable: Variable<Value>, text: string): Value
 }
 
 /**
- * Removes blanks, line ends, a byte-order mark and quotes around a text. Docker keeps quotes that a shell would remove,
- * such as those in a file for `--env-file`.
+ * Strips surrounding whitespace, line endings, quotes and a byte-order mark. Docker keeps quotes that a shell
+ * would remove, such as those in an `--env-file`.
  */
 export function clean(text: string): string {
   // trim() removes U+FEFF, the byte-order mark, too.
@@ -42,7 +42,7 @@ export function clean(text: string): string {
   return (double ?? single)?.trim() ?? trimmed;
 }
 
-/** A variable that allows quotes or blanks keeps them. */
+/** Keeps quotes and whitespace if the variable is `verbatim` or the value is valid with them. */
 function cleanedFor({ verbatim, parse }: Variable<unknown>, text: string): string {
   return verbatim || parse(text) !== undefined ? text : clean(text);
 }
@@ -80,7 +80,7 @@ function givenText(
   const source = `${name}_FILE=${path}`;
   try {
     const secretText = decodeText(readFileSync(path), path);
-    // An error, as the node would run without the secret.
+    // An empty file is an error, because the node would otherwise run without the secret.
     return clean(secretText) === '' ? { problem: `${source} is empty` } : { text: secretText, source };
   } catch (error) {
     return { problem: `${name}_FILE=${path} cannot be read: ${(error as Error).message}` };
@@ -104,7 +104,7 @@ function suggestion(name: string, known: readonly string[]): string {
   return `the known variables are ${[...known].sort().join(', ')}`;
 }
 
-/** Levenshtein's distance: the number of letters to add, remove or replace. */
+/** Levenshtein distance: the number of characters to insert, delete or replace. */
 function editDistance(a: string, b: string): number {
   let row = Array.from({ length: b.length + 1 }, (_, index) => index);
   for (const [i, letter] of [...a].entries()) {

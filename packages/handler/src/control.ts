@@ -98,5 +98,5 @@ function run([program, ...args]: readonly [string, ...string[]], socket: Socket)
   });
 }
 
-/** A broken connection or pipe also closes, which ends the command. */
+/** A broken connection also emits `close`, which kills the command. A broken stdin pipe is harmless. */
 function ignore(): void {}

@@ -1,19 +1,19 @@
-/** The names that role packages of an earlier release use. */
+/** Deprecated names that role packages written for earlier releases still use. */
 import type { Room } from '@rollcall/membership';
 
-/** A part of `Context`. */
+/** The deprecated members of `Context`. */
 export interface FormerContext {
   /** @deprecated Use `cluster`. */
   readonly room: Room;
 }
 
-/** A part of `RunningRole`. */
+/** The deprecated members of `RunningRole`. */
 export interface FormerHooks {
-  /** @deprecated Name it `refresh`. */
+  /** @deprecated Use `refresh`. */
   lookAgain?(): void;
 }
 
-/** Calls the hook `refresh` by the name that the role has for it. */
+/** Calls the role's `refresh` hook, falling back to its deprecated name. */
 export function refreshRole(running: FormerHooks & { refresh?(): void }): void {
   if (running.refresh) running.refresh();
   else running.lookAgain?.();

@@ -12,7 +12,7 @@ export type HandlerErrorCode = keyof typeof HANDLER_ERRORS;
 /** The exit code of a node whose configuration is wrong: `EX_CONFIG` of sysexits.h. */
 export const EXIT_BAD_CONFIGURATION = 78;
 
-/** The message has the problem and ends with what to do. */
+/** The message states the problem, followed by advice on how to fix it. */
 export class HandlerError extends Error {
   override readonly name = 'HandlerError';
   readonly code: HandlerErrorCode;
@@ -25,7 +25,8 @@ export class HandlerError extends Error {
 }
 
 /**
- * Logs why a node cannot run, a line of JSON for each line of the error. There is no logger without a configuration.
+ * Logs why the node cannot run, as one JSON line per line of the error message. It writes directly to stdout
+ * because the logger needs a valid configuration.
  */
 export function logFatal(service: string, error: Error): void {
   const code = error instanceof HandlerError ? { code: error.code } : {};

@@ -1,18 +1,16 @@
 import { appendFileSync, renameSync, statSync } from 'node:fs';
 import type { Change } from '@rollcall/membership';
 
-/** At this size the log is renamed, which replaces the last older file, and a new one begins. */
+/** The log is rotated above this size. One rotated file is kept. */
 const MAX_BYTES = 1024 * 1024;
 
-/**
- * Writes membership events to a file, a line each, as `TIME KIND NODE ADDRESS ROLE`; `-` where the role is not known.
- */
+/** Writes one line per membership event: `TIME KIND NODE ADDRESS ROLE`. An unknown role is written as `-`. */
 export class EventLog {
   readonly #path: string;
   readonly #onError: (error: Error) => void;
   #failing = false;
 
-  /** `onError` is called when the file cannot be written, once until it can be again. */
+  /** `onError` is called when a write fails, and not again until a write has succeeded. */
   constructor(path: string, onError: (error: Error) => void) {
     this.#path = path;
     this.#onError = onError;

@@ -16,7 +16,7 @@ import { readBefore, StatusFile } from './status-file.ts';
 
 const S6_READINESS_FD = 3;
 
-/** The image's role, the container's configuration, and the node's identity in this start of its container. */
+/** The image's role, the container's configuration, and the identity of this node instance. */
 export interface Prepared {
   readonly role: Role;
   readonly config: Settings;

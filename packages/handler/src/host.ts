@@ -22,9 +22,9 @@ import { duplicateNameProblem, nodeStatus, type Phase } from './status.ts';
 import type { StatusFile } from './status-file.ts';
 import { steadyNow } from './steady-now.ts';
 
-/** How long a role's drain may take to end after its budget. */
+/** The grace period for a role's `drain` hook to return after the drain timeout. */
 const OVERRUN_MS = 200;
-/** How long the agent may take to end its connections, depending on the time that the drain has left. */
+/** Bounds on the wait for the agent to close its connections, which depends on the remaining drain time. */
 const MAX_CLOSE_MS = 1000;
 const MIN_CLOSE_MS = 100;
 /** A leave takes up to 1.2 s. With less time, the agent leaves while the other services stop. */
@@ -42,7 +42,7 @@ export interface HostParts {
   readonly eventLog: EventLog;
   readonly statusFile: StatusFile;
   readonly drainSeconds: number;
-  /** Otherwise the handler alone stops: then the agent stays. */
+  /** False if only the handler is stopping, in which case the agent stays in the cluster. */
   readonly isContainerStopping: () => boolean;
   readonly config: unknown;
   readonly before?: Before;
@@ -53,7 +53,6 @@ export class Host {
   readonly #role: Role;
   readonly #parts: HostParts;
   #running: RunningRole | undefined;
-  /** As announced. */
   #announcedRole: string;
   #phase: Phase;
   #problem: string | undefined;
@@ -94,7 +93,7 @@ export class Host {
     cluster.on('view', (view, changes) => this.#viewChanged(view, changes));
     memoryMonitor.watch(() => this.#writeStatus());
     serviceMonitor.watch((statuses) => {
-      // The status that shows an exit also shows its cause.
+      // Check now, so that the status that reports an exit also reports an out-of-memory kill.
       memoryMonitor.check();
       this.#services = statuses;
       this.#writeStatus();
@@ -102,18 +101,18 @@ export class Host {
     });
     const view = cluster.view();
     if (view) this.#viewChanged(view, diffViews(undefined, view));
-    // An earlier handler had drained the node, or begun to.
+    // Resume the drain that a previous handler started or completed.
     if (before?.isDraining) void this.drain();
     this.#writeStatus();
   }
 
-  /** Drains the node within the drain budget. Another call waits for the same drain. */
+  /** Drains the node within the drain timeout. Later calls wait for the same drain. */
   drain(): Promise<void> {
     this.#draining ??= this.#drainOnce(steadyNow());
     return this.#draining;
   }
 
-  /** Waits for the drain, then undoes it, unless the node stops. */
+  /** Waits for the drain to finish, then returns the node to rotation unless it is stopping. */
   async undrain(): Promise<void> {
     if (!this.#draining) return;
     await this.#draining;
@@ -130,9 +129,9 @@ export class Host {
   }
 
   /**
-   * Drains the node within the drain budget. Its agent leaves when the container stops.
+   * Drains the node within the drain timeout. If the container is stopping, the agent leaves the cluster.
    *
-   * @param requestedAt when the stop was requested, by `steadyNow`
+   * @param requestedAt when the stop was requested, as a `steadyNow` timestamp
    */
   stop(requestedAt: number): Promise<void> {
     this.#stopping ??= this.#stopOnce(requestedAt);
@@ -141,7 +140,7 @@ export class Host {
 
   async #stopOnce(requestedAt: number): Promise<void> {
     await this.#draining;
-    // Again after an earlier drain, as requests may still be in flight.
+    // Drain again even if the node is already drained, because requests may still be in flight.
     this.#draining = this.#drainOnce(requestedAt);
     await this.#draining;
     const leftMs = requestedAt + this.#parts.drainSeconds * 1000 - steadyNow();
@@ -154,15 +153,15 @@ export class Host {
     await this.#parts.statusFile.close();
     await leaving;
     const closed = this.#parts.cluster.close(Math.min(MAX_CLOSE_MS, Math.max(MIN_CLOSE_MS, leftMs / 2)));
-    // It would only wait for another second; another signal makes it warn that it has not left.
+    // The agent would only idle for another second, and any other signal makes it warn that it has not left.
     if (leaving) await this.#parts.services.signal(AGENT, 'SIGKILL').catch(() => undefined);
     await closed;
   }
 
-  /** Resolves when others know that the node has left, or its agent has ended. */
+  /** Resolves when the other members know that the node has left, or when its agent has exited. */
   async #leave(signal: AbortSignal): Promise<void> {
     const { cluster, services } = this.#parts;
-    // What fails here ends with the container.
+    // Errors can be ignored: the agent exits with the container anyway.
     await Promise.race([services.down(AGENT), cluster.left(signal)]).catch(() => undefined);
   }
 
@@ -202,11 +201,11 @@ export class Host {
       ? { ...announcement, role: BACKEND, boot, identityPort: identityServer.port }
       : { role: this.#role.name, boot };
     this.#announcedRole = tags.role;
-    // There before anyone can ask.
+    // Set the details before publishing the tags, which prompt other nodes to request them.
     identityServer.details = detailsOf(tags) ?? '';
     const announced = cluster.setTags(tags);
     if (cluster.view() === undefined) {
-      // The agent is not up yet: it gets the tags as soon as it is.
+      // Do not wait for an agent that is still starting. It receives the tags once it is up.
       announced.catch(() => undefined);
       return;
     }
@@ -237,7 +236,7 @@ export class Host {
         phase: this.#phase,
         view: cluster.view(),
         services: this.#services,
-        // The problems of the node explain that of the role.
+        // Node-level problems take precedence, because they can cause the role's problem.
         problem: memoryMonitor.explain(
           cluster.problem() ??
             duplicateNameProblem(identity, cluster.view()) ??
@@ -245,7 +244,7 @@ export class Host {
             startProblem,
         ),
         outOfMemory: memoryMonitor.outOfMemory,
-        // Until the role has started, the status of the earlier handler: this one may be killed, too.
+        // Keep the previous handler's status until the role has started, in case this one is killed too.
         roleStatus: this.#running ? this.#running.status?.() : before?.roleStatus,
       }),
     );

@@ -1,5 +1,5 @@
 /**
- * Node's module `http`. To import it by its name takes 6 MB, as that reads all of its exports, and one of them loads Node's
- * client for `fetch`.
+ * Node's `http` module. An `import` would cost 6 MB, because it evaluates every export and one of them loads
+ * Node's `fetch` client.
  */
 export const http = process.getBuiltinModule('node:http');

@@ -2,7 +2,7 @@ import type { Logger, pino as Pino } from 'pino';
 // @ts-expect-error: its types are those of pino itself.
 import browserPino from 'pino/browser.js';
 
-/** Without the threads and streams of the whole pino, which take a megabyte in each node. */
+/** The browser build omits pino's threads and streams, which would cost 1 MB per node. */
 const pino = browserPino as typeof Pino;
 
 /** Logs JSON to stdout, a line each, as pino does by default. */

@@ -1,12 +1,12 @@
 import { cpus, loadavg } from 'node:os';
 
-/** The cores of the machine, as the load is the machine's, too: this container may use fewer. */
+/** The load average is host-wide, so count the host's cores even if this container may use fewer. */
 const CORES = cpus().length;
 
-/** With more processes for each core, any of them may wait for seconds. */
+/** Above this load per core, a process may wait seconds for the CPU. */
 const MAX_LOAD_PER_CORE = 4;
 
-/** @param load the average number of processes that ran or waited to, in the last minute */
+/** @param load the one-minute load average */
 export function isMachineBusy(load = loadavg()[0] ?? 0, cores = CORES): boolean {
   return load > MAX_LOAD_PER_CORE * cores;
 }

@@ -1,5 +1,6 @@
 /**
- * The handler's process. It receives signals before it loads the rest, so that an early stop does not skip the drain.
+ * The handler's entry point. It installs signal listeners before loading the other modules, so that an early
+ * stop does not skip the drain.
  */
 import { Signals } from './signals.ts';
 

@@ -1,7 +1,7 @@
 import type { Logger } from 'pino';
 import { type MemoryCounters, type OutOfMemory, outOfMemoryText } from './out-of-memory.ts';
 
-/** For a kill that no s6 service exits from, such as that of one worker process of an app. */
+/** Polling detects kills that do not make an s6 service exit, such as that of an app's worker process. */
 const POLL_INTERVAL_MS = 5_000;
 /** For this long, a kill is a likely cause of a node's problem. */
 const RECENT_MS = 600_000;

@@ -6,21 +6,21 @@ import { AGENT_FILE, NODE_FILE, RUN } from './paths.ts';
 import { randomBytes } from './random-bytes.ts';
 import { gossipKey, type Settings } from './settings.ts';
 
-/** The node's identity, and the address of its agent, for one start of the container. */
+/** The identity of a node instance and the RPC settings of its agent. */
 const NodeFile = v.object({
   name: v.pipe(v.string(), v.check(isNodeName, 'the name is not valid')),
   boot: v.pipe(v.string(), v.regex(/^[0-9a-f]{12}$/, 'the instance ID is not twelve hexadecimal digits')),
   rpcAuthKey: v.pipe(v.string(), v.nonEmpty('the RPC key is empty')),
   /** Where the agent listens for RPC, on loopback. */
   rpcPort: v.pipe(v.number('there is no RPC port'), v.integer('the RPC port is not an integer')),
-  /** An address of this container that others reach; absent where it has none. */
+  /** An address at which other nodes can reach this container, if it has one. */
   address: v.exactOptional(v.string()),
 });
 export type NodeFile = Readonly<v.InferOutput<typeof NodeFile>>;
 
 /**
- * The agent's log level for each of the handler's. At INFO it would log each change of a member, which the handler
- * logs, too.
+ * Maps the handler's log level to the agent's. At INFO, the agent would duplicate the handler's log of
+ * membership changes.
  */
 const AGENT_LOG_LEVELS: Record<Settings['logLevel'], LogLevel> = {
   error: 'ERR',
@@ -32,15 +32,17 @@ const AGENT_LOG_LEVELS: Record<Settings['logLevel'], LogLevel> = {
 /** The files contain the gossip key and the RPC key. */
 const MODE = 0o600;
 
-/** Whether the node was prepared in this start of the container: then its other services may run. */
+/**
+ * Whether the node has been prepared since the container started. If so, its other services may be running.
+ */
 export function isPrepared(): boolean {
   return existsSync(NODE_FILE);
 }
 
 /**
- * Writes the agent's configuration, then the handler's own file, with which the node is prepared.
+ * Writes the agent's configuration and then the node file, which marks the node as prepared.
  *
- * @throws HandlerError `NOT_PREPARED` when the container was not started by its `/init`
+ * @throws HandlerError `NOT_PREPARED` if the container was not started through `/init`
  */
 export function writeNodeFiles(
   { address, ...settings }: Settings & Pick<NodeFile, 'address'>,
@@ -64,7 +66,7 @@ export function writeNodeFiles(
   });
   try {
     writeFileSync(AGENT_FILE, `${JSON.stringify(agent, undefined, 2)}\n`, { mode: MODE });
-    // Atomic, as the handler may be killed.
+    // Write atomically, because the handler may be killed at any time.
     writeFileSync(`${NODE_FILE}.new`, `${JSON.stringify(node)}\n`, { mode: MODE });
     renameSync(`${NODE_FILE}.new`, NODE_FILE);
   } catch (cause) {
@@ -74,18 +76,16 @@ export function writeNodeFiles(
   return node;
 }
 
-/**
- * A later start of a node has a greater one: eleven digits are the time in ms since the epoch, the last one is random.
- */
+/** Instance IDs sort by start time: eleven hex digits of ms since the epoch, then one random digit. */
 function newInstanceId(): string {
   const digit = randomBytes(1).toString('hex').slice(1);
   return `${Date.now().toString(16).padStart(11, '0')}${digit}`;
 }
 
 /**
- * Undefined where the node was not prepared in this start of the container.
+ * Returns undefined if the node has not been prepared since the container started.
  *
- * @throws HandlerError `NOT_PREPARED` when the file is not valid
+ * @throws HandlerError `NOT_PREPARED` if the file is unreadable or invalid
  */
 export function readNodeFile(path = NODE_FILE): NodeFile | undefined {
   let text: string;

@@ -7,7 +7,7 @@ export interface OutOfMemory {
   readonly kills: number;
   /** When the last kill was noticed, ISO 8601. */
   readonly lastAt: string;
-  /** The container's memory limit; absent if it has none, so that the host ran out of memory. */
+  /** The container's memory limit. If it has none, the host ran out of memory. */
   readonly limitBytes?: number;
 }
 

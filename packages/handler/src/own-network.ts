@@ -9,15 +9,16 @@ import { DEFAULT_GOSSIP_PORT, parseSeed } from '@rollcall/membership';
 import { HandlerError } from './errors.ts';
 
 const RETRY_MS = 500;
-/** For other nodes to start. A container with a restart policy is restarted after it. */
-const LIMIT_MS = 60_000;
+/** How long to wait for other nodes to start. The container then exits, and its restart policy applies. */
+const TIMEOUT_MS = 60_000;
 const LOOPBACK = /^127\./;
 
 /**
- * One address of this node for each network in which others can reach it; IPv4, as the agent speaks nothing else. A
- * container in a Swarm has another network for outgoing connections: /etc/hosts has the addresses of all but that.
+ * Returns this node's address on each network where other nodes can reach it. The agent uses only IPv4. A
+ * Swarm container has an extra network for outgoing connections, which is the only one missing from
+ * /etc/hosts.
  *
- * @param hosts the text of /etc/hosts
+ * @param hosts the contents of /etc/hosts
  */
 export function ownAddresses(interfaces = networkInterfaces(), hosts = readHosts()): string[] {
   const outside = Object.values(interfaces).flatMap((each = []) => {
@@ -38,28 +39,28 @@ function readHosts(): string {
 }
 
 /**
- * The address from which this node reaches the first seed that resolves. It waits for one, as the agent advertises the
- * address for as long as it runs, and a wrong one leads nowhere.
+ * Returns the source address from which this node reaches the first seed that resolves. It waits rather than
+ * guessing, because the agent advertises the address for its lifetime and a wrong one makes it unreachable.
  *
- * @param onWaiting called once when no seed resolves at first
- * @throws HandlerError `BAD_CONFIGURATION` when none does within 60 s
+ * @param onWaiting called once if no seed resolves right away
+ * @throws HandlerError `BAD_CONFIGURATION` if no seed resolves within the timeout (default: 60 s)
  */
 export async function addressTowards(
   seeds: readonly string[],
   onWaiting: () => void,
-  limitMs = LIMIT_MS,
+  timeoutMs = TIMEOUT_MS,
 ): Promise<string> {
   const over = new AbortController();
   const waiting = sleep(RETRY_MS, undefined, { signal: over.signal }).then(onWaiting, () => undefined);
-  const limit = sleep(limitMs, undefined, { signal: over.signal }).catch(() => undefined);
+  const timeout = sleep(timeoutMs, undefined, { signal: over.signal }).catch(() => undefined);
   const found = seeds.map((seed) => untilResolved(parseSeed(seed, DEFAULT_GOSSIP_PORT).host, over.signal));
-  const address = await Promise.race([...found, limit]);
+  const address = await Promise.race([...found, timeout]);
   over.abort();
   await waiting;
   if (address !== undefined) return address;
   throw new HandlerError(
     'BAD_CONFIGURATION',
-    `this container has several networks and cannot determine which one the cluster uses: within ${limitMs / 1000} s, ${seeds.join(', ')} (ROLLCALL_JOIN) did not resolve to another container. Start another node, or set ROLLCALL_ADVERTISE to the address at which the other nodes can reach this container`,
+    `this container has several networks and cannot determine which one the cluster uses: within ${timeoutMs / 1000} s, ${seeds.join(', ')} (ROLLCALL_JOIN) did not resolve to another container. Start another node, or set ROLLCALL_ADVERTISE to the address at which the other nodes can reach this container`,
   );
 }
 
@@ -72,7 +73,7 @@ async function untilResolved(host: string, signal: AbortSignal): Promise<string 
   return undefined;
 }
 
-/** Nothing is sent: to connect a UDP socket, the kernel only chooses its route. */
+/** Connecting a UDP socket sends no packets; it only makes the kernel choose a route. */
 async function sourceFor(host: string): Promise<string> {
   const { address } = await lookup(host, { family: 4 });
   const socket = createSocket('udp4');

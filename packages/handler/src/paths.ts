@@ -14,7 +14,7 @@ export const ROLE_MODULE = '/opt/rollcall/role/index.js';
 export const DEFAULT_GOSSIP_KEY_FILE = '/etc/rollcall/gossip.key';
 export const EVENT_LOG = '/var/log/serf.log';
 
-/** The lines that a log collector does not have yet: they survive a stop of the container. */
+/** Buffers the lines that have not reached the log collector yet. It survives a container restart. */
 export const LOG_BUFFER = '/var/log/rollcall';
 export const LOG_SHIPPING_FILE = `${RUN}/log-shipping.json`;
 /** Exists once the container begins to stop. */

@@ -2,11 +2,12 @@ import type { Role } from './role.ts';
 import { settings } from './settings.ts';
 
 /**
- * By this file `/init` knows a configuration that is valid beyond doubt, and starts the app alongside the handler instead of
- * after it. The first line is a regular expression (POSIX, extended) that each variable of the node has to match, as
- * `NAME=VALUE`; the others name the services that then start at once.
+ * Generates the file with which `/init` recognizes a configuration that is certainly valid, so that it can
+ * start the app alongside the handler instead of after it. The first line is a POSIX extended regular
+ * expression that each of the node's variables must match as `NAME=VALUE`. The other lines list the services
+ * to start early.
  *
- * Only a backend has any, as clients wait for its app.
+ * Only backends start services early, because clients are waiting for their apps.
  */
 export function plainConfiguration({ backendTags, variables, services }: Role): string {
   const allowed = Object.values({ ...settings, ...variables }).flatMap(({ name, plain }) =>

@@ -5,7 +5,7 @@ import { addressTowards, ownAddresses, requireFree } from './own-network.ts';
 import { type Settings, settings } from './settings.ts';
 
 /**
- * Writes the node's identity and the configuration of its agent, for one start of the container.
+ * Writes the identity of this node instance and the configuration of its agent.
  *
  * @throws HandlerError `BAD_CONFIGURATION`, `NOT_PREPARED`
  */
@@ -30,7 +30,7 @@ function requireName(name: string): void {
   );
 }
 
-/** An address of this container itself; the advertised one may be that of a machine in front of it. */
+/** Returns a local address of this container. The advertised address may belong to a host in front of it. */
 async function ownAddress({ join: seeds, advertise }: Settings): Promise<string | undefined> {
   const all = ownAddresses();
   const [own, ...more] = all;

@@ -1,6 +1,9 @@
 import { closeSync, openSync, readSync } from 'node:fs';
 
-/** From the kernel, as Node's module `crypto` would take a megabyte in each node. Up to 256 bytes come in one read. */
+/**
+ * Reads from the kernel, because `node:crypto` would cost 1 MB per node. A single read is guaranteed to be
+ * complete for up to 256 bytes.
+ */
 export function randomBytes(count: number): Buffer {
   const bytes = Buffer.alloc(count);
   const source = openSync('/dev/urandom', 'r');

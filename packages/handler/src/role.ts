@@ -19,7 +19,7 @@ import { type ConfigOf, joinVariables, type Variables } from './variable.ts';
 /** What a role's package adds to an image. */
 export interface Role<V extends Variables = Variables> {
   /**
-   * The type of the node, for people. It is also the role that the node announces, unless it is a backend: then that is
+   * The node type shown to users. The node also announces it as its role, except that backends announce
    * `backend`.
    */
   readonly name: string;
@@ -27,91 +27,99 @@ export interface Role<V extends Variables = Variables> {
   /** The services besides Serf and the handler; compiled into the image. */
   readonly services: readonly Service[];
   /**
-   * Makes the node a backend: what it announces at its start, before others know it. Its members are only polled, every
-   * 10 s (`ClusterOptions.followsEvents`). Undefined for a node that this configuration makes no backend: it announces
-   * the role's name.
+   * Makes the node a backend, and returns the tags that it announces at startup, before other nodes know it.
+   * A backend does not follow membership events; it polls every 10 s (`ClusterOptions.followsEvents`). Return
+   * undefined if the node is not a backend in this configuration; it then announces the role's name.
    */
   backendTags?(config: ConfigOf<V>, before?: Before): BackendAnnouncement | undefined;
   start(context: Context<ConfigOf<V>>): RunningRole | Promise<RunningRole>;
 }
 
-/** What a backend announces, without what the host adds. */
+/** The tags that a backend announces, excluding those that `Host` adds. */
 export type BackendAnnouncement = Omit<BackendTags, 'role' | 'boot' | 'identityPort' | 'details'>;
 
-/** What a role works with. */
+/** The API that the handler passes to a role's `start`. */
 export interface Context<Config> extends FormerContext {
   readonly config: Config;
   readonly node: NodeIdentity;
-  /** The ports of this node that its agent uses, for gossip and RPC, and that of its identity server. */
+  /** The ports that the node itself uses: gossip, RPC, identity and, if enabled, control. */
   readonly agentPorts: readonly number[];
-  /** Absent unless an earlier handler was killed; the node's other processes have gone on. */
+  /** Present only if the handler was restarted while the node's other processes kept running. */
   readonly before?: Before;
   readonly log: Logger;
   readonly cluster: Cluster;
   readonly queries: Queries;
-  /** The services of this container, by their names. */
+  /** Controls the s6 services of this container. */
   readonly services: Supervisor;
   /** The members as of the last refresh; undefined before the first. */
   view(): View | undefined;
   /** Announces this backend to the cluster; resolves when the node's own agent has it. The last call wins. */
   announce(announcement: BackendAnnouncement): Promise<void>;
-  /** To be called when the role's `status()` changes. */
+  /** Call this when the result of the role's `status()` changes. */
   statusChanged(): void;
-  /** Reports a problem, or without an argument that it is over. With a problem, the container is unhealthy. */
+  /**
+   * Reports a problem, which makes the container unhealthy. Call it without an argument to clear the problem.
+   */
   healthy(problem?: string): void;
 }
 
-/** One start of a node's container. */
+/** Identifies a node instance: one run of its container. */
 export interface NodeIdentity {
   readonly name: string;
   /** The instance ID: twelve hexadecimal digits, new at each start of the container. */
   readonly boot: string;
-  /** An address of the container that others reach; absent where it has none. */
+  /** An address at which other nodes can reach the container, if it has one. */
   readonly address?: string;
 }
 
-/** The last status of an earlier handler, in this start of the container. */
+/** The last status written by a previous handler of the same node instance. */
 export interface Before {
   /** The node was draining or drained; the host drains it again. */
   readonly isDraining: boolean;
-  /** The status of the role. */
+  /** The result of the role's `status()`. */
   readonly roleStatus: unknown;
   readonly outOfMemory?: OutOfMemory;
 }
 
-/** A running role. Hooks of one kind are called one at a time. An error in a hook is logged, and the node runs on. */
+/**
+ * A running role. Calls to the same hook do not overlap. An error in a hook is logged and does not stop the
+ * node.
+ */
 export interface RunningRole extends FormerHooks {
   /** The members have changed. Act on `view`; `changes` is for logs. */
   viewChanged?(view: View, changes: readonly Change[]): void;
   /**
-   * Takes the node out of rotation without losing a request; resolves when none is in flight, or the budget is over.
-   * Called again when a drained node stops, for the requests that were still in flight.
+   * Takes the node out of rotation without losing a request. Resolves when no requests are in flight or the
+   * drain times out. It is called again when a drained node stops, in case requests are still in flight.
    */
   drain?(budget: DrainBudget): Promise<void>;
-  /** Undoes a drain. */
+  /** Returns a drained node to rotation. */
   undrain?(): Promise<void>;
-  /** A service of this node has started or ended. */
+  /** Called when an s6 service of this node starts or exits. */
   servicesChanged?(statuses?: readonly ServiceStatus[]): void;
-  /** Checks everything again, also refused settings (SIGHUP). */
+  /** Called on SIGHUP to recheck everything, including rejected settings. */
   refresh?(): void;
-  /** JSON, for `rollcall ps` and `rollcall why`. Read again after `context.statusChanged()`. */
+  /**
+   * Returns JSON data for `rollcall ps` and `rollcall why`. It is called again after
+   * `context.statusChanged()`.
+   */
   status?(): unknown;
-  /** The handler ends; the services keep running. */
+  /** Called before the handler exits, while the other s6 services are still running. */
   close?(): Promise<void>;
 }
 
 /** How long a drain may take. */
 export interface DrainBudget {
-  /** Aborts when the budget is over. */
+  /** Aborts when the drain times out. */
   readonly signal: AbortSignal;
-  /** When it is over, by `steadyNow`. */
+  /** When the drain times out, as a `steadyNow` timestamp. */
   readonly deadline: number;
 }
 
 /**
- * The default export of a role's package.
+ * Validates a role definition. A role package exports the result as its default.
  *
- * @throws HandlerError `BAD_ROLE` when the description cannot work
+ * @throws HandlerError `BAD_ROLE` if the definition is invalid
  */
 export function defineHandler<const V extends Variables>(role: Role<V>): Role<V> {
   const name = JSON.stringify(role.name);

@@ -11,15 +11,15 @@ import { settings } from './settings.ts';
 import type { Signals } from './signals.ts';
 import { joinVariables } from './variable.ts';
 
-/** What `docker stop` gives a container. */
-const STOP_LIMIT_MS = 10_000;
+/** The default timeout of `docker stop`. */
+const STOP_TIMEOUT_MS = 10_000;
 
 /** Prepares the node unless an earlier handler has, and hosts the image's role until the process is asked to stop. */
 export async function run(signals: Signals): Promise<void> {
   const services = new Supervisor(LIVE_SCANDIR);
   const prepared = await prepareOnce(signals).catch((error) => giveUp(error, services, signals));
   if (!prepared) return;
-  // First of all, as clients wait for the app: what hosts the role is loaded while that starts.
+  // Start the services first, because clients are waiting for the app. The rest loads while it starts.
   await services.begin();
   const { hostRole } = await import('./host-role.ts');
   await hostRole(prepared, services, signals);
@@ -30,14 +30,14 @@ async function prepareOnce(signals: Signals): Promise<Prepared> {
   const config = readConfig(process.env, joinVariables(settings, role.variables));
   const known = readNodeFile();
   if (known) return { role, config, node: known };
-  // There is nothing to drain yet, and this may wait for other nodes.
+  // Exit immediately on SIGTERM: there is nothing to drain yet, and `prepare` may wait for other nodes.
   signals.handle({ SIGTERM: () => process.exit() });
   const node = await prepare(config);
   signals.handle({});
   return { role, config, node };
 }
 
-/** Stops the container, unless the node was prepared before: then the next handler tries again. */
+/** Stops the container. If the node is already prepared, only the handler exits, and the next one retries. */
 async function giveUp(error: Error, services: Supervisor, signals: Signals): Promise<void> {
   if (isPrepared()) {
     logFatal('handler', error);
@@ -49,9 +49,9 @@ async function giveUp(error: Error, services: Supervisor, signals: Signals): Pro
   try {
     await services.fail(EXIT_BAD_CONFIGURATION);
   } catch {
-    // Without s6, the container ends with this process.
+    // Without s6, the container exits with this process.
     return;
   }
-  // To be stopped with all others: s6 would restart it.
-  await pause(STOP_LIMIT_MS);
+  // Wait to be stopped with the other services. If the handler exited now, s6 would restart it.
+  await pause(STOP_TIMEOUT_MS);
 }

@@ -7,48 +7,52 @@ import { settings } from './settings.ts';
 const NODE = `${PROGRAMS}/node`;
 const HANDLER_MAIN = '/opt/rollcall/node_modules/@rollcall/handler/dist/main.js';
 
-/** The service that is this node's member of the cluster. */
+/** The name of the s6 service that runs the Serf agent. */
 export const AGENT = 'serf';
 
 const LOG_SHIPPING_MAIN = '/opt/rollcall/node_modules/@rollcall/log-shipping/dist/main.js';
-/** For processes that do little at a time. Each of the threads that this leaves out takes memory, too. */
+/** Saves memory in lightly loaded processes, with a smaller young generation and fewer V8 threads. */
 const SMALL_HEAP = ['--max-semi-space-size=1', '--v8-pool-size=1'];
 
-/** The handler of a node with an app does so little that Node's compilers cost more than they save: 3 MB. */
-const HANDLER_BESIDE_APP = [NODE, ...SMALL_HEAP, '--no-opt', '--no-maglev', '--no-sparkplug', HANDLER_MAIN];
+/** A backend's handler does too little work to justify the 3 MB that V8's JIT compilers cost. */
+const BACKEND_HANDLER = [NODE, ...SMALL_HEAP, '--no-opt', '--no-maglev', '--no-sparkplug', HANDLER_MAIN];
 
-/** A balancer's handler needs the compilers, because it counts every request. By default, V8 keeps the heap of a burst. */
+/**
+ * A balancer's handler needs the JIT compilers because it counts every request. Without
+ * `--optimize-for-size`, V8 does not shrink the heap after a burst.
+ */
 const HANDLER = [NODE, ...SMALL_HEAP, '--optimize-for-size', HANDLER_MAIN];
 
-/** For what ends after the drain. */
-const STOP_LIMIT: StopLimit = {
+/** The stop timeout for services that exit after the drain. */
+const STOP_TIMEOUT: StopLimit = {
   secondsVariable: settings.stopSeconds.name,
   defaultSeconds: settings.stopSeconds.fallback,
   extraMs: 50,
 };
 
 /**
- * The stop of a service that drains. It may use all of the drain's time, so it has until the others have to be down for its own
- * end: on a busy machine that takes seconds.
+ * Stop settings for a service that drains. The drain may use its entire timeout, and exiting can take seconds
+ * on a busy host, so the service may keep running until the other services' stop timeout.
  */
 export const drainingStop: Stop = {
   order: 1,
   limitMs: {
     secondsVariable: settings.drainSeconds.name,
     defaultSeconds: settings.drainSeconds.fallback,
-    // The signal takes a moment to reach it.
+    // Allow for the delay in delivering the signal.
     extraMs: 400,
   },
-  overtimeMs: STOP_LIMIT,
+  overtimeMs: STOP_TIMEOUT,
 };
 
-/** They end in the container's own time: this is for one that hangs. */
+/** Log shipping exits on its own within the container's stop timeout. This applies only if it hangs. */
 const LOGS_STOP_MS = 60_000;
 
 /**
- * The services of every node. Serf and those of the role wait until the handler has prepared the node: with a bad
- * configuration nothing runs. When the node stops, first the handler drains it and has Serf leave, then the role's
- * services end. Without time or a handler for that, Serf leaves by itself meanwhile.
+ * The s6 services of every node. Serf and the role's services wait until the handler has prepared the node,
+ * so nothing runs with an invalid configuration. On shutdown, the handler drains the node and makes Serf
+ * leave, and then the role's services stop. If the handler is down or out of time, Serf leaves while they
+ * stop.
  */
 export const nodeServices: readonly Service[] = [
   defineService({
@@ -62,15 +66,16 @@ export const nodeServices: readonly Service[] = [
   defineService({
     name: AGENT,
     command: [`${PROGRAMS}/serf`, 'agent', '-config-file', AGENT_FILE],
-    // More threads cost an eighth of its CPU time at rest, and Go's usual room for garbage 2 MB (measured).
+    // Measured: more threads cost an eighth of Serf's idle CPU time, and the default GOGC costs 2 MB.
     environment: { GOMAXPROCS: '1', GOGC: '50' },
     isNodePart: true,
-    // By SIGINT it leaves, for 3 s at most, then ends. By SIGTERM it only ends.
-    stop: { signal: 'SIGINT', order: 2, limitMs: STOP_LIMIT },
+    // On SIGINT, Serf leaves the cluster (3 s at most) and exits. On SIGTERM, it exits without leaving.
+    stop: { signal: 'SIGINT', order: 2, limitMs: STOP_TIMEOUT },
     log: 'prefixed',
     waits: true,
   }),
-  // Two processes, as no service may wait for the collector: the first one only writes to files.
+  // Log shipping is two processes so that the collector never blocks a service: the writer does no network
+  // I/O.
   defineService({
     name: WRITER,
     command: [NODE, ...SMALL_HEAP, LOG_SHIPPING_MAIN, 'write', LOG_SHIPPING_FILE],
@@ -90,7 +95,8 @@ export const nodeServices: readonly Service[] = [
 ];
 
 /**
- * All services of a node with this role. The role's own wait, too, and end by the node's limit unless they have another.
+ * Returns all s6 services of a node with this role. The role's services wait for the handler, and default to
+ * the node's stop timeout.
  */
 export function servicesOf({
   services,
@@ -99,10 +105,10 @@ export function servicesOf({
   const own = services.map((service) => ({
     ...service,
     waits: true,
-    stop: { limitMs: STOP_LIMIT, ...service.stop },
+    stop: { limitMs: STOP_TIMEOUT, ...service.stop },
   }));
   const node = nodeServices.map((service) =>
-    backendTags && service.name === 'handler' ? { ...service, command: HANDLER_BESIDE_APP } : service,
+    backendTags && service.name === 'handler' ? { ...service, command: BACKEND_HANDLER } : service,
   );
   return [...node, ...own];
 }

@@ -48,7 +48,7 @@ export const settings = {
     allowed: '16, 24 or 32 bytes in base64',
     secret: true,
     parse: parseKey,
-    // 32 bytes.
+    // Matches a 32-byte key.
     plain: '[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=',
   }),
   controlKey: parsed<string | undefined>({
@@ -107,9 +107,9 @@ export const settings = {
 export type Settings = ConfigOf<typeof settings>;
 
 /**
- * The gossip key from its variable, else from the default file; undefined where there is neither.
+ * Returns the gossip key from its variable or from the default file, or undefined if neither exists.
  *
- * @throws HandlerError `BAD_CONFIGURATION` when the file cannot be read or does not hold a key.
+ * @throws HandlerError `BAD_CONFIGURATION` if the file is unreadable or does not contain a key
  */
 export function gossipKey(given: string | undefined, file = DEFAULT_GOSSIP_KEY_FILE): string | undefined {
   if (given !== undefined) return given;

@@ -1,12 +1,12 @@
 import { steadyNow } from './steady-now.ts';
 
-/** Called with the time of the signal, by `steadyNow`. */
+/** Each handler receives the signal's arrival time as a `steadyNow` timestamp. */
 export type SignalHandlers = Readonly<Partial<Record<Signal, (receivedAt: number) => void>>>;
 
 const SIGNALS = ['SIGTERM', 'SIGUSR1', 'SIGUSR2', 'SIGHUP'] as const;
 type Signal = (typeof SIGNALS)[number];
 
-/** Receives the signals of a process. Those without a handler are kept, in order, until there is one. */
+/** Dispatches a process's signals. Signals without a handler are queued in order until one is set. */
 export class Signals {
   readonly #early: { readonly signal: Signal; readonly receivedAt: number }[] = [];
   #handlers: SignalHandlers = {};

@@ -15,7 +15,7 @@ export class StatusFile {
   #writing: Promise<void> | undefined;
   #failing = false;
 
-  /** `onError` is called when a file cannot be written, once until it can be again. */
+  /** `onError` is called when a write fails, and not again until a write has succeeded. */
   constructor(paths: { status: string; healthy: string }, onError: (error: Error) => void) {
     this.#paths = paths;
     this.#onError = onError;
@@ -33,7 +33,7 @@ export class StatusFile {
   }
 
   async #writePending(): Promise<void> {
-    // Waits for the rest of a burst.
+    // Yield, so that a burst of synchronous changes results in one write.
     await Promise.resolve();
     while (this.#pending) {
       const make = this.#pending;
@@ -56,7 +56,9 @@ export class StatusFile {
   }
 }
 
-/** `rollcall ps` reads the status unless this file has content, because a file's size costs it no exec. */
+/**
+ * `rollcall ps` skips reading the status if this file has content. It can get a file's size without an exec.
+ */
 function healthyText({ phase, outOfMemory }: NodeStatus): string {
   return phase === 'running' && !outOfMemory ? 'untroubled\n' : '';
 }
@@ -68,8 +70,8 @@ const Status = v.pipe(
 );
 
 /**
- * Reads the last status of an earlier handler; undefined where there was none in this start of the container, which
- * begins without a status file. An invalid one is logged and ignored.
+ * Reads the last status of a previous handler. Returns undefined for the first handler, because a container
+ * always starts without a status file. An invalid file is logged and ignored.
  */
 export function readBefore(file: string, log: Pick<Log, 'warn'>): Before | undefined {
   let text: string;

@@ -3,17 +3,19 @@ import type { ServiceStatus } from '@rollcall/supervision';
 import type { OutOfMemory } from './out-of-memory.ts';
 import type { NodeIdentity } from './role.ts';
 
-/** `starting`: the agent has not answered yet. `drained`: out of rotation, and the drain is over. */
+/**
+ * `starting`: the agent has not responded yet. `drained`: the node is out of rotation and the drain has
+ * finished.
+ */
 export type Phase = 'starting' | 'running' | 'draining' | 'drained' | 'stopped';
 
-/** A member in the status. */
 export interface MemberStatusLine {
   readonly name: string;
   readonly address: string;
   readonly status: Member['status'];
   readonly role?: string;
   readonly state?: string;
-  /** Of a backend. */
+  /** Present only for backends. */
   readonly service?: string;
   /** Why the member is ignored, when its name or tags are invalid. */
   readonly refused?: string;
@@ -24,7 +26,7 @@ export interface NodeStatus {
   readonly node: string;
   /** The instance ID. */
   readonly boot: string;
-  /** As announced to the cluster: `backend`, `balancer`, `member`, ... */
+  /** The role announced to the cluster: `backend`, `balancer`, `member`, ... */
   readonly role: string;
   /** The name of its role package: `webapp`, `static`, `balancer`, ... */
   readonly type: string;
@@ -75,8 +77,8 @@ function memberLine(member: Member): MemberStatusLine {
 }
 
 /**
- * The problem of a node whose name is also that of another one, which started later: that one gets the requests, as it
- * counts as the node's next instance.
+ * Returns a problem if a node that started later has the same name. That node counts as this node's next
+ * instance, so it receives all requests.
  */
 export function duplicateNameProblem(
   { name, boot }: Pick<NodeIdentity, 'name' | 'boot'>,

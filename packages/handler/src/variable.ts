@@ -9,21 +9,22 @@ export interface Variable<Value> {
   readonly name: `ROLLCALL_${string}` | `X_ROLLCALL_${string}`;
   /** One line for the table in the documentation. */
   readonly about: string;
-  /** What is allowed, to be read after "must be". */
+  /** Describes the valid values. In messages, it follows "must be". */
   readonly allowed: string;
   /** The value when the variable is unset or empty. */
   readonly fallback: Value;
   readonly secret?: boolean;
   /**
-   * The node's services read it from their environment, too: so quotes and blanks around it are refused, not ignored.
+   * The node's s6 services also read the variable, so surrounding quotes and whitespace are rejected rather
+   * than stripped.
    */
   readonly verbatim?: boolean;
-  /** Returns undefined for a text that is not allowed. */
+  /** Returns undefined if the text is invalid. */
   readonly parse: (text: string) => Value | undefined;
-  /** A more precise reason than `allowed`, to be read after "is not allowed: ". */
+  /** Returns a more precise reason than `allowed`. In messages, it follows "is not allowed: ". */
   readonly why?: (text: string) => string | undefined;
   /**
-   * A regular expression, of POSIX and of JavaScript alike, for values that are allowed beyond doubt: see
+   * A regular expression, valid in both POSIX and JavaScript, that matches only valid values. See
    * `plainConfiguration`.
    */
   readonly plain?: string;
@@ -38,9 +39,9 @@ export function namesOf({ name, secret }: Variables[string]): string[] {
 }
 
 /**
- * Two sets of variables as one.
+ * Merges two sets of variables.
  *
- * @throws HandlerError `BAD_ROLE` when both have the same key or environment variable
+ * @throws HandlerError `BAD_ROLE` if they share a key or an environment variable
  */
 export function joinVariables<A extends Variables, B extends Variables>(ours: A, theirs: B): A & B {
   const key = Object.keys(theirs).find((each) => Object.hasOwn(ours, each));
@@ -61,15 +62,15 @@ export type ConfigOf<V extends Variables> = {
 
 type Named<Value> = Pick<Variable<Value>, 'name' | 'about' | 'fallback'>;
 
-/** The units that a number may have, by the end of its variable's name, which has the default unit. */
+/** The accepted units for each variable name suffix. The suffix specifies the default unit. */
 const UNITS: readonly { readonly end: string; readonly sizes: Readonly<Record<string, number>> }[] = [
   { end: '_SECONDS', sizes: { s: 1, m: 60, h: 3600 } },
   { end: '_MB', sizes: { MB: 1, GB: 1000 } },
 ];
 
 /**
- * A whole number from `min` to `max`, both included. One whose variable ends with `_SECONDS` or `_MB` may be given with
- * a unit: `2m`, `1GB`.
+ * An integer from `min` to `max`, inclusive. If the variable's name ends with `_SECONDS` or `_MB`, the value
+ * may have a unit: `2m`, `1GB`.
  */
 export function integer<Fallback extends number | undefined>(
   spec: Named<Fallback> &
@@ -93,7 +94,7 @@ export function integer<Fallback extends number | undefined>(
   };
 }
 
-/** Those from 1 that have fewer digits than the greatest, or as many and a lower first one. */
+/** Matches the positive integers that have fewer digits than `max`, or as many and a lower first digit. */
 function plainNumbers(max: number): string {
   const [first, ...rest] = String(max);
   const below = Number(first) - 1;
@@ -101,7 +102,7 @@ function plainNumbers(max: number): string {
   return [...fewer, ...(below > 0 ? [`[1-${below}][0-9]{${rest.length}}`] : [])].join('|');
 }
 
-/** One of some words, in any case. */
+/** One of the given words, case-insensitive. */
 export function oneOf<const Word extends string>(
   spec: Named<Word> & { readonly words: readonly Word[] },
 ): Variable<Word> {
@@ -115,7 +116,7 @@ export function oneOf<const Word extends string>(
   };
 }
 
-/** A value that the caller parses. */
+/** A variable with a custom parser. */
 export function parsed<Value>(
   spec: Named<Value> & Pick<Variable<Value>, 'allowed' | 'parse' | 'secret' | 'verbatim' | 'why' | 'plain'>,
 ): Variable<Value> {
