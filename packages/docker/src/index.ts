@@ -39,3 +39,4 @@ export {
 export { inspectInRegistry, pullImage, pushImage } from './registry.ts';
 export { type SavedImage, type SavedLayer, unpackSavedImage } from './saved-image.ts';
 export { type DockerVariables, isEngineNamed } from './settings.ts';
+export { shellQuote } from './shell-quote.ts';

@@ -1,4 +1,5 @@
 import { NoEngineError } from '../errors.ts';
+import { shellQuote } from '../shell-quote.ts';
 
 /** The parts of `ssh://user@host:port/socket`. An empty part is left to the user's ssh configuration. */
 export interface SshTarget {
@@ -52,6 +53,7 @@ export function destinationArguments({ host, user, port }: SshTarget): string[] 
 
 /** The arguments that connect ssh's stdin and stdout to the engine. */
 export function dialArguments(target: SshTarget, options: readonly string[]): string[] {
+  // ssh passes the remote command to a shell.
   const socket = target.socket ? ['--host', shellQuote(`unix://${target.socket}`)] : [];
   return [
     ...OPTIONS,
@@ -67,9 +69,4 @@ export function dialArguments(target: SshTarget, options: readonly string[]): st
 /** The destination as a user would type it, for commands in messages. */
 export function loginArguments({ host, user, port }: SshTarget): string {
   return `${port ? `-p ${port} ` : ''}${user ? `${user}@` : ''}${host}`;
-}
-
-/** ssh passes the remote command to a shell. */
-function shellQuote(word: string): string {
-  return `'${word.replaceAll("'", `'\\''`)}'`;
 }
