@@ -9,7 +9,7 @@ export const DEFAULT_GOSSIP_PORT = 7946;
 export interface AgentSettings {
   /** The node's name; must pass `isNodeName`. */
   name: string;
-  /** Where the agents speak to each other, TCP and UDP. */
+  /** The TCP and UDP port for gossip between agents. */
   gossipPort: number;
   /** Where other nodes reach this one: `ip` or `ip:port` (`[IPv6]:port`); default: the container's own address. */
   advertise?: string;
@@ -17,16 +17,16 @@ export interface AgentSettings {
   key?: string;
   /** Where the agent listens on loopback for RPC. */
   rpcPort: number;
-  /** The secret without which RPC is refused. */
+  /** The secret that RPC clients must authenticate with. */
   rpcAuth: string;
-  /** Default `WARN`: the handler logs which members come and go. */
+  /** Default: `WARN`, because the handler already logs membership changes. */
   logLevel?: LogLevel;
 }
 
 /**
- * Serf's own configuration, to be written as JSON for `serf agent -config-file`. It has neither seeds nor tags, which
- * the handler gives by RPC at each start of the agent, and no snapshot, as the handler remembers the addresses. Throws
- * `AGENT_CONFIG_INVALID`.
+ * Returns Serf's configuration, to be written as JSON for `serf agent -config-file`. It omits seeds and tags,
+ * which the handler sets over RPC whenever the agent starts, and a snapshot, because the handler remembers
+ * the addresses. Throws `AGENT_CONFIG_INVALID`.
  */
 export function agentConfig(settings: AgentSettings): Record<string, string | boolean> {
   const { name, gossipPort, advertise, key, rpcPort, rpcAuth, logLevel = 'WARN' } = settings;
@@ -43,18 +43,19 @@ export function agentConfig(settings: AgentSettings): Record<string, string | bo
     log_level: logLevel,
     // The local profile loses joins and leaves in small clusters.
     profile: 'lan',
-    // SIGINT leaves the cluster; after a SIGTERM from elsewhere the agent is restarted.
+    // The agent leaves the cluster only on SIGINT. After a stray SIGTERM, s6 restarts it.
     leave_on_terminate: false,
     skip_leave_on_interrupt: false,
-    // How often one failed node is tried again, and how long nodes are remembered that failed or left. With Serf's own
-    // 24 h most members of an elastic cluster would be gone ones; a node that is back later joins by its seeds.
+    // How often to retry a failed node, and how long to remember nodes that failed or left. With Serf's
+    // default of 24 h, most members of an elastic cluster would be stale. A node that returns later joins
+    // through its seeds.
     reconnect_interval: '5s',
     reconnect_timeout: '5m',
     tombstone_timeout: '5m',
   };
 }
 
-/** Its port is always named: Serf would fall back to 7946, whatever the bind port. */
+/** Always includes the port, because Serf would default to 7946 regardless of the bind port. */
 function advertised(text: string, defaultPort: number): string {
   const { host, port } = parseEndpoint(text, defaultPort) ?? {};
   if (host !== undefined && port !== undefined && isIP(host) !== 0) return formatEndpoint(host, port);

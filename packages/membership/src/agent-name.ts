@@ -1,32 +1,32 @@
 import { isNodeName } from './node-name.ts';
 import type { MemberRecord } from './wire.ts';
 
-/** An agent of an earlier release rejects a longer name. */
+/** Nodes of earlier versions reject longer names. */
 const MAX_LENGTH = 63;
 
 /**
- * The name of a node's agent in Serf: `NODE.INSTANCE`, so that each start of a node is a member of its own. For 40-60 s
- * after a node was killed, Serf takes its name at another address for a conflict.
+ * Returns the Serf name of a node's agent: `NODE.INSTANCE`, which makes each instance a separate member.
+ * Otherwise, for 40-60 s after a node is killed, Serf would treat its name at a new address as a conflict.
  *
- * @param instanceId a later start of the node has a greater one
+ * @param instanceId increases with each start of the node
  */
 export function agentName(node: string, instanceId: string): string {
   const name = `${node}.${instanceId}`;
   return name.length <= MAX_LENGTH ? name : node;
 }
 
-/** For an agent that has no tags yet. */
+/** Extracts the instance ID from the name of an agent that has no tags yet. */
 const INSTANCE_ID = /\.([0-9a-f]{12})$/;
 
 /**
- * The name of a member's node. Its tags have the instance ID, too; an agent of an earlier Rollcall has the node's own
- * name.
+ * Returns a member's node name by stripping the instance ID, which is also in its tags. Agents of earlier
+ * versions use the plain node name.
  */
 export function nodeNameOf({ Name, Tags }: Pick<MemberRecord, 'Name' | 'Tags'>): string {
   return withoutInstance(Name, Tags['boot'] ?? INSTANCE_ID.exec(Name)?.[1] ?? '');
 }
 
-/** The name of a node, given that or the name of its agent. */
+/** Returns the node name, given either a node name or an agent name. */
 export function withoutInstance(name: string, instanceId: string): string {
   const end = `.${instanceId}`;
   const node = name.slice(0, -end.length);
@@ -34,8 +34,8 @@ export function withoutInstance(name: string, instanceId: string): string {
 }
 
 /**
- * One record for each node, by its name. Of several starts of a node it is the latest that is alive: the others were
- * killed, and may not be known to have failed yet.
+ * Returns one record per node, keyed by node name. If a node has several instances, the latest live one wins:
+ * the others were killed, even if Serf has not detected that yet.
  */
 export function currentRecords(records: readonly MemberRecord[]): ReadonlyMap<string, MemberRecord> {
   const current = new Map<string, MemberRecord>();
@@ -49,7 +49,7 @@ export function currentRecords(records: readonly MemberRecord[]): ReadonlyMap<st
 
 function isLater(one: MemberRecord, other: MemberRecord): boolean {
   if (isPresent(one) !== isPresent(other)) return isPresent(one);
-  // An earlier Rollcall has no instance ID in the name, and none that grows with time.
+  // Earlier versions have no instance ID in the name, and their IDs do not increase over time.
   if (one.Name.length !== other.Name.length) return one.Name.length > other.Name.length;
   return one.Name > other.Name;
 }

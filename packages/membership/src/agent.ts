@@ -7,19 +7,21 @@ import type { MemberRecord, QueryBody, QueryEventRecord, QueryRecord } from './w
 export interface AgentOptions {
   rpc: RpcOptions;
   log: Log;
-  /** Called at each connection: from then on no event is missed; what happened before has to be asked for. */
+  /**
+   * Called on every connection. Later events are delivered, but earlier state must be read from the agent.
+   */
   onConnected(): void;
   /** Called when the connection is lost, or cannot be made. */
   onDisconnected(): void;
-  /** The members may have changed. Without it, the agent does not send its log. */
+  /** Called when the members may have changed. If omitted, the agent's log is not streamed. */
   onMemberEvent?(): void;
-  /** Any other line of that log. */
+  /** Called for each line of the agent's log that is not a member event. */
   onLogLine?(line: string): void;
-  /** A query that wants an answer by `respond`, of at most 1,024 bytes. */
+  /** Called for each incoming query. `respond` sends an answer of at most 1,024 bytes. */
   onQuery(query: QueryEventRecord, respond: (payload: Uint8Array) => Promise<void>): void;
 }
 
-/** Connections that are kept for the next slow commands: setting tags, and joining two balancers, is the usual load. */
+/** The pool size for slow commands. The typical load is setting tags and joining two balancers. */
 const MAX_IDLE = 2;
 
 /**
@@ -41,16 +43,16 @@ export function isMemberEvent(line: string): boolean {
 }
 
 /**
- * The local Serf agent, across its restarts. An agent handles the requests of a connection one after another, so there
- * are several: one for events and queries, as long as the agent runs; one for quick requests; and as many for slow
- * commands as run at once.
+ * A client for the local Serf agent that survives agent restarts. The agent handles each connection's
+ * requests serially, so this class uses several: a persistent one for events and incoming queries, one for
+ * quick requests, and one per concurrent slow command.
  */
 export class Agent {
   readonly #rpc: RpcOptions;
   readonly #events: ReconnectingClient;
   readonly #quick: ReconnectingClient;
   readonly #slow = new Set<SerfClient>();
-  /** Those of `#slow` without a command. */
+  /** The connections in `#slow` that are not running a command. */
   readonly #idle = new Set<SerfClient>();
   #closed = false;
 
@@ -86,12 +88,14 @@ export class Agent {
     });
   }
 
-  /** Waits for the agent. Throws `RPC_CLOSED` or `RPC_TIMEOUT` when it fails meanwhile, and `ROOM_CLOSED`. */
+  /**
+   * Waits for the agent. Throws `RPC_CLOSED` or `RPC_TIMEOUT` if it fails, and `ROOM_CLOSED` after `close()`.
+   */
   async members(): Promise<MemberRecord[]> {
     return (await this.#quick.client()).members();
   }
 
-  /** Waits for the agent as long as `signal` allows; resolves when the query is sent. */
+  /** Waits for the agent, then sends the query unless `signal` has aborted. */
   async query(query: QueryBody, signal: AbortSignal, onRecord: (record: QueryRecord) => void): Promise<void> {
     const client = await this.#quick.client();
     if (!signal.aborted) await client.query(query, onRecord);
@@ -108,24 +112,27 @@ export class Agent {
     }
   }
 
-  /** Resolves with the number of addresses that it could exchange states with. */
+  /** Resolves with the number of addresses that were joined successfully. */
   join(addresses: readonly string[]): Promise<number> {
     return this.#runSlow((client) => client.join(addresses));
   }
 
-  /** Tells all members that another one is leaving. */
+  /** Broadcasts a leave on behalf of another member. */
   forceLeave(name: string): Promise<void> {
     return this.#runSlow((client) => client.forceLeave(name));
   }
 
-  /** Resolves when the agent has ended all connections, too, or after `limitMs`. */
+  /** Resolves when the agent has closed its side of all connections, or after `limitMs`. */
   async close(limitMs?: number): Promise<void> {
     this.#closed = true;
     const all = [this.#events, this.#quick, ...this.#slow];
     await Promise.all(all.map((client) => client.close(limitMs)));
   }
 
-  /** Uses a connection without a command: to wait for another command costs hundreds of ms, to connect a few. */
+  /**
+   * Uses an idle or new connection. Connecting takes a few ms, whereas queuing behind a command takes
+   * hundreds.
+   */
   async #runSlow<T>(command: (client: SerfClient) => Promise<T>): Promise<T> {
     const [idle] = this.#idle;
     const client = idle ?? (await this.#connectSlow());
@@ -134,7 +141,7 @@ export class Agent {
       return await command(client);
     } finally {
       if (this.#closed || this.#idle.size >= MAX_IDLE) void client.close();
-      // A command that timed out has ended its connection.
+      // Reuse the connection only if it is still open; a timeout closes it.
       else if (this.#slow.has(client)) this.#idle.add(client);
     }
   }

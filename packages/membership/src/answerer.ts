@@ -28,7 +28,7 @@ interface Handler {
   readonly answer: (payload: Uint8Array, isSender: IsSender) => Promise<Uint8Array | undefined>;
 }
 
-/** Answers incoming queries by their handlers. */
+/** Dispatches incoming queries to their handlers. */
 export class Answerer {
   readonly #log: Log;
   readonly #handlers = new Map<string, Handler>();
@@ -39,7 +39,7 @@ export class Answerer {
     this.#log = log;
   }
 
-  /** As `Queries.answer`. */
+  /** Implements `Queries.answer`. */
   answer<Ask, Answer>(query: Query<Ask, Answer>, handler: AnswerHandler<Ask, Answer>): void {
     const { name, isDirect = false } = query;
     if (this.#handlers.has(name)) {

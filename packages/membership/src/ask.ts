@@ -9,7 +9,9 @@ import type { Log } from './log.ts';
 import type { Answers, AskOptions, Query } from './query.ts';
 import type { MemberRecord, QueryBody, QueryRecord } from './wire.ts';
 
-/** Sends a query unless `signal` aborts before; resolves when it is sent. Records follow. */
+/**
+ * Sends a query unless `signal` aborts first. Resolves once it is sent; `onRecord` then receives the results.
+ */
 export type SendQuery = (
   query: QueryBody,
   signal: AbortSignal,
@@ -19,13 +21,13 @@ export type SendQuery = (
 export interface Asker {
   /** The name of the asking node's agent. */
   self: string;
-  /** The members as the agent has them. */
+  /** The agent's member list. */
   records: readonly MemberRecord[];
   send: SendQuery;
   log: Log;
 }
 
-/** As `Queries.ask`. */
+/** Implements `Queries.ask`. */
 export async function ask<Ask, Answer>(
   { self, records, send, log }: Asker,
   query: Query<Ask, Answer>,
@@ -37,7 +39,7 @@ export async function ask<Ask, Answer>(
   const agents = agentsOf(options.nodes, records);
   const body = bodyOf({ from: self, nonce }, query, payload, { ...options, agents: [...agents.keys()] });
   const tally = new Tally(query.answer, options);
-  // Without names the agent would ask all nodes.
+  // Return early for an empty node list, which the agent would treat as "all nodes".
   if (tally.isComplete()) return tally.result();
   log.debug({ query: query.name, nonce, nodes: options.nodes }, 'asking');
   const nodeOf = (agent: string) => agents.get(agent) ?? nodeOfAgent(agent, records);
@@ -51,7 +53,7 @@ export async function ask<Ask, Answer>(
       over.abort();
       reject(error);
     };
-    // `done` comes at the same time, unless the agent ends before.
+    // The agent sends `done` at the same deadline, but not if it exits first.
     const limit = setTimeout(finish, options.timeoutMs);
     const onAbort = () => fail(options.signal?.reason);
     options.signal?.addEventListener('abort', onAbort);
@@ -65,7 +67,7 @@ export async function ask<Ask, Answer>(
         if (record.Type === 'response') tally.add(nodeOf(record.From), record.Payload);
         if (record.Type === 'done' || tally.isComplete()) finish();
       } catch (error) {
-        // From the caller's `until`.
+        // The caller's `until` callback threw.
         fail(error);
       }
     };
@@ -78,7 +80,7 @@ export async function ask<Ask, Answer>(
   });
 }
 
-/** These nodes by the names of their agents; the agent of an unknown node may have the node's own name. */
+/** Maps agent names to node names. An unknown node's agent is assumed to have the plain node name. */
 function agentsOf(
   nodes: readonly string[] = [],
   records: readonly MemberRecord[],
@@ -149,7 +151,7 @@ class Tally<Answer> {
   }
 }
 
-/** The agent counts the whole message, filters included: only it knows the size. */
+/** The size limit applies to the whole message, including filters, so only the agent can check it. */
 function asTooLong(query: string, error: unknown): MembershipError | undefined {
   if (!isMembershipError(error, 'RPC_REFUSED') || !error.message.includes('exceeds limit')) return undefined;
   return new MembershipError('QUERY_TOO_LONG', `The query "${query}" is too large`, { cause: error });

@@ -1,4 +1,4 @@
-/** Pauses between attempts, ms: each twice the last, up to a maximum. */
+/** Exponential backoff: each delay, in ms, is twice the previous one, up to a maximum. */
 export class Backoff {
   readonly #minMs: number;
   readonly #maxMs: number;

@@ -28,11 +28,11 @@ import { encodeTags, type Tags } from './tags.ts';
 import { type View, ViewReader } from './view.ts';
 import type { MemberRecord } from './wire.ts';
 
-const RESOLVE_LIMIT_MS = 1_000;
-/** How long a node that was reached is taken for reachable. */
+const RESOLVE_TIMEOUT_MS = 1_000;
+/** How long the result of a reachability probe stays valid. */
 const REACHABLE_FOR_MS = 1_000;
-/** How long a new agent gets to join before its members are published, joined or not. */
-const JOIN_LIMIT_MS = 5_000;
+/** How long to wait for a new agent to join before publishing its member list anyway. */
+const JOIN_TIMEOUT_MS = 5_000;
 /** An event may be lost, so the members are polled, too. */
 const POLL_INTERVAL_MS = 2_000;
 const POLL_INTERVAL_WITHOUT_EVENTS_MS = 10_000;
@@ -46,16 +46,21 @@ export interface ClusterOptions {
   /** The name of its agent, as in the agent's configuration: see `agentName`. Default: the node's. */
   agentName?: string;
   rpc: RpcOptions;
-  /** `host`, `host:port`, `[IPv6]:port`: nodes to join, or names that stand for any number of them. */
+  /**
+   * Nodes to join, as `host`, `host:port` or `[IPv6]:port`. A DNS name may resolve to any number of nodes.
+   */
   seeds: readonly string[];
-  /** The port of a seed that names none; default 7946. */
+  /** The port for seeds that do not specify one. Default: 7946. */
   gossipPort?: number;
-  /** Whether a node can be joined; default: whether it accepts a TCP connection from here, where the agent is, too. */
+  /**
+   * Checks whether a node can be joined. Default: a TCP probe from this process, which shares the agent's
+   * network.
+   */
   isReachable?: IsReachable;
   /**
-   * Whether the view follows other nodes within milliseconds, by the agent's events; default true. With false the
-   * members are only polled, every 10 s: next to no work, which counts where a host has many nodes. The node's own
-   * changes and its join show at once either way.
+   * Whether to follow the agent's events, which updates the view within milliseconds. Default: true. If
+   * false, members are polled every 10 s, which costs almost nothing and suits hosts with many nodes. The
+   * node's own changes and its join appear immediately in both modes.
    */
   followsEvents?: boolean;
   /** The agent's gossip key, which also encrypts service settings on their way to the balancers. */
@@ -64,9 +69,11 @@ export interface ClusterOptions {
 }
 
 /**
- * The members of the cluster, as the local Serf agent knows them, and this node's own part in it. It needs no agent to
- * begin with, and survives one that is restarted or loses all other members. It emits `view` with the view and its
- * changes, first when it has tried to join; and `problem` when `problem()` has changed.
+ * Tracks the cluster's members through the local Serf agent, and manages this node's membership. It can be
+ * opened before the agent runs, and recovers if the agent restarts or loses all other members.
+ *
+ * It emits `view` with the view and its changes, starting after the first join attempt, and `problem` when
+ * the result of `problem()` changes.
  */
 export class Cluster extends EventEmitter<{ view: [View, readonly Change[]]; problem: [] }> {
   readonly queries: Queries;
@@ -88,20 +95,23 @@ export class Cluster extends EventEmitter<{ view: [View, readonly Change[]]; pro
   #records: readonly MemberRecord[] = [];
   #view: View | undefined;
   #problem: string | undefined;
-  /** Before that the agent may be new and know no other node, so its members are not published. */
+  /** Members are not published before the first join attempt, because a new agent knows no other nodes. */
   #hasTriedToJoin = false;
-  /** Counts the agent's connections, to tell what belongs to an earlier one. */
+  /** A generation counter for the agent connection, used to discard results from a previous one. */
   #connection = 0;
   #closed = false;
-  /** The agents of nodes that have said that they end, with their instance IDs, until all members know. */
+  /**
+   * Agent names and instance IDs of nodes that announced their departure, kept until Serf lists them as
+   * `left`.
+   */
   readonly #departed = new Map<string, string>();
   /** The service of this node, if it has an app. */
   #service: string | undefined;
   #isBalancer = false;
 
   /**
-   * Returns at once and connects by itself. Tags that are set before anything else are there before the first attempt
-   * to join, so that no other node ever sees this one without. Throws `SEED_INVALID`.
+   * Returns immediately and connects in the background. Tags set right after this call are applied before the
+   * first join attempt, so other nodes never see this one without tags. Throws `SEED_INVALID`.
    */
   static open(options: ClusterOptions): Cluster {
     return new Cluster(options);
@@ -138,7 +148,7 @@ export class Cluster extends EventEmitter<{ view: [View, readonly Change[]]; pro
     this.#joiner = new Joiner({
       node: self,
       seeds: options.seeds,
-      resolveSeeds: () => resolveSeeds(seeds, RESOLVE_LIMIT_MS),
+      resolveSeeds: () => resolveSeeds(seeds, RESOLVE_TIMEOUT_MS),
       isReachable: this.#isReachable,
       join: (addresses) => this.#agent.join(addresses),
       refresh: () => this.#schedule.refreshNow(),
@@ -172,19 +182,23 @@ export class Cluster extends EventEmitter<{ view: [View, readonly Change[]]; pro
     };
   }
 
-  /** The last view; undefined until the first refresh. It stays while the agent is away or joins again. */
+  /**
+   * The latest view, or undefined before the first refresh. It is retained while the agent is down or
+   * rejoining.
+   */
   view(): View | undefined {
     return this.#view;
   }
 
-  /** Why no other node accepts this one, for people: its gossip key. Undefined while there is no such reason. */
+  /** Returns a message for users if a gossip key mismatch keeps this node from joining. */
   problem(): string | undefined {
     return this.#problem;
   }
 
   /**
-   * Reads the members now. Resolves with a refresh that began no earlier than this call, after `view` was emitted; that
-   * may take until there is an agent. Never rejects: a refresh that fails is made up for by the next.
+   * Reads the member list now. Resolves after a refresh that began no earlier than this call has emitted any
+   * changes, which may require waiting for the agent. Never rejects, because the next refresh makes up for a
+   * failed one.
    */
   async refresh(): Promise<void> {
     try {
@@ -195,9 +209,10 @@ export class Cluster extends EventEmitter<{ view: [View, readonly Change[]]; pro
   }
 
   /**
-   * Has the agent announce these tags from now on, also after it was restarted. Resolves when its own record shows them
-   * (a few ms; others see them within 200 ms, or by `spread`), or those of a later call. Throws `TAGS_INVALID`,
-   * `TAGS_TOO_LONG`, `ROOM_CLOSED`, and `RPC_REFUSED` when the agent rejects them.
+   * Sets the tags that the agent announces, and reapplies them if it restarts. Resolves after a few ms, when
+   * the agent's own record shows these tags or those of a later call. Other nodes see them within 200 ms, or
+   * sooner with `spread`. Throws `TAGS_INVALID`, `TAGS_TOO_LONG`, `ROOM_CLOSED`, or `RPC_REFUSED` if the
+   * agent rejects them.
    */
   async setTags(tags: Tags): Promise<void> {
     const raw = encodeTags(tags);
@@ -216,8 +231,9 @@ export class Cluster extends EventEmitter<{ view: [View, readonly Change[]]; pro
   }
 
   /**
-   * Exchanges states with these members as soon as the agent has the tags that were set last: they see them after 12 ms
-   * (7-19 measured), where gossip takes 130 (71-202). Never rejects: what fails is left to gossip.
+   * Syncs state directly with these members as soon as the agent has the latest tags. They see the tags after
+   * 12 ms (measured: 7-19), compared with 130 ms (71-202) through gossip. Never rejects, because gossip is
+   * the fallback.
    */
   async spread(names: readonly string[]): Promise<void> {
     const wanted = this.#records.filter(
@@ -228,11 +244,11 @@ export class Cluster extends EventEmitter<{ view: [View, readonly Change[]]; pro
   }
 
   /**
-   * To be called when the agent is asked to leave: resolves when others know that it has, long before it ends by itself, or
-   * when `signal` aborts. Rejects when the agent fails meanwhile.
+   * Call this when the agent is signaled to leave. Resolves when other members know that it has left, which
+   * is long before it exits, or when `signal` aborts. Rejects if the agent fails in the meantime.
    */
   async left(signal: AbortSignal): Promise<void> {
-    // An agent that leaves warns of each attempt.
+    // A leaving agent logs a warning for every join attempt.
     this.#joiner.close();
     const isOver = new AbortController();
     const gossiped = untilOthersKnow(
@@ -245,10 +261,11 @@ export class Cluster extends EventEmitter<{ view: [View, readonly Change[]]; pro
   }
 
   /**
-   * Another node says that it ends. Its agent may be gone by now, so this one notifies the others.
+   * Handles another node's departure notice. Its agent may have exited, so this node broadcasts the leave for
+   * it.
    *
-   * @param address where it says so from, which has to be its own
-   * @returns whether this node knows it there
+   * @param address the source address of the notice, which must be the departing node's
+   * @returns whether the notice was accepted
    */
   async takeFarewell({ name, boot }: Farewell, address: string): Promise<boolean> {
     const agent = agentName(name, boot);
@@ -276,7 +293,7 @@ export class Cluster extends EventEmitter<{ view: [View, readonly Change[]]; pro
     }
   }
 
-  /** @returns whether one of them passes it on */
+  /** @returns whether at least one balancer relays the departure */
   async #tellBalancers(): Promise<boolean> {
     const own = this.#records.find(({ Name }) => Name === this.#self);
     const balancers = this.#records.filter(
@@ -284,19 +301,19 @@ export class Cluster extends EventEmitter<{ view: [View, readonly Change[]]; pro
     );
     if (!own) return false;
     const farewell = { name: nodeNameOf(own), boot: own.Tags['boot'] ?? '' };
-    // Until it leaves, an agent denies that it does.
+    // Wait until the agent is leaving. While it is alive, it would refute the relayed leave.
     await this.#untilNotAlive(this.#self);
-    const answers = balancers.map(async ({ Addr, Port, Name }) => {
+    const responses = balancers.map(async ({ Addr, Port, Name }) => {
       const address = ipLiteral(Addr);
       if (address === undefined || Name === this.#self) return false;
       return await sayFarewell(farewell, { address, port: identityPortFor(Port) });
     });
-    return (await Promise.all(answers)).includes(true);
+    return (await Promise.all(responses)).includes(true);
   }
 
   /**
-   * Ends all connections; the agent stays in the cluster. What is pending rejects with `ROOM_CLOSED`. Resolves when the
-   * agent has ended them, too, or after `limitMs` (default 1,000).
+   * Closes all connections, but leaves the agent in the cluster. Pending calls reject with `ROOM_CLOSED`.
+   * Resolves when the agent has closed its side, or after `limitMs` (default: 1,000).
    */
   async close(limitMs?: number): Promise<void> {
     this.#closed = true;
@@ -309,9 +326,9 @@ export class Cluster extends EventEmitter<{ view: [View, readonly Change[]]; pro
   async #exchangeStates(address: string): Promise<void> {
     try {
       const startedAt = performance.now();
-      // A join of an address that does not answer would delay all others.
+      // Probe first, because joining an unresponsive address would delay all other joins.
       const [wasReachable] = await Promise.all([this.#isReachable(address), this.#tags.settled()]);
-      // The agent may have been away for long.
+      // The probe is stale if the agent was down for a while.
       const isOutdated = performance.now() - startedAt > REACHABLE_FOR_MS;
       if (isOutdated ? await this.#isReachable(address) : wasReachable) await this.#agent.join([address]);
     } catch (error) {
@@ -337,14 +354,15 @@ export class Cluster extends EventEmitter<{ view: [View, readonly Change[]]; pro
 
   async #joinFirst(): Promise<void> {
     const read = this.#schedule.refreshNow();
-    // Tags first, so that other nodes see what this one is. Should the refresh fail, a later one applies the tags.
+    // Apply the tags before joining, so that other nodes see this node's role. If the refresh fails, a later
+    // one applies them.
     const joined = read
       .catch(() => undefined)
       .then(() => this.#tags.settled())
       .catch((error) => this.#logUnlessClosed(error, 'joining without tags'))
       .then(() => this.#joiner.attempt());
     await read;
-    await Promise.race([joined, pause(JOIN_LIMIT_MS, undefined, { ref: false })]);
+    await Promise.race([joined, pause(JOIN_TIMEOUT_MS, undefined, { ref: false })]);
   }
 
   async #readMembers(): Promise<void> {
@@ -356,8 +374,9 @@ export class Cluster extends EventEmitter<{ view: [View, readonly Change[]]; pro
   }
 
   /**
-   * The agent of a node that has ended never returns, as each start has another. An earlier message may make others believe
-   * that, until they find it gone: then they are told again.
+   * Marks departed agents as `left`. They never return, because each instance has its own agent. A stale
+   * message can still make one appear alive until it is detected as failed, at which point the leave is
+   * broadcast again.
    */
   #withDeparted(records: readonly MemberRecord[]): readonly MemberRecord[] {
     const departed = records.filter(
@@ -374,7 +393,7 @@ export class Cluster extends EventEmitter<{ view: [View, readonly Change[]]; pro
     return records.map((record) => (departed.includes(record) ? { ...record, Status: 'left' } : record));
   }
 
-  /** Ignores errors of actions that are repeated anyway. */
+  /** Logs at debug level, because these operations are retried anyway. */
   #logUnlessClosed(error: unknown, message: string): void {
     if (!this.#closed) this.#log.debug({ reason: messageOf(error) }, message);
   }
@@ -382,7 +401,7 @@ export class Cluster extends EventEmitter<{ view: [View, readonly Change[]]; pro
   async #publish(): Promise<void> {
     const records = this.#records;
     const view = await this.#details.complete(this.#reader.read(records));
-    // Whoever has read others since publishes those.
+    // If a later refresh has replaced the records, it publishes them itself.
     if (this.#closed || records !== this.#records) return;
     const changes = diffViews(this.#view, view);
     if (this.#view && changes.length === 0) return;

@@ -3,7 +3,7 @@ import * as v from 'valibot';
 import { MembershipError } from './errors.ts';
 import { ResponseHeader } from './wire.ts';
 
-/** A response, or one record of a stream: a header, and the body that it may have. */
+/** A response or a stream record: a header and an optional body. */
 export interface Frame {
   seq: number;
   /** The agent's own message; empty for success. */
@@ -14,8 +14,8 @@ export interface Frame {
 const PROTO = '__proto__';
 
 /**
- * Far above what an agent sends (a member takes about 1 kB), and low enough that another server cannot make the decoder
- * wait for gigabytes.
+ * These limits are far above what an agent sends (about 1 kB per member), but low enough that a server other
+ * than Serf cannot make the decoder buffer gigabytes.
  */
 const DECODING: DecoderOptions = {
   maxStrLength: 1 << 20,
@@ -33,16 +33,16 @@ const DECODING: DecoderOptions = {
   },
 };
 
-/** A request as it goes over the wire: the header, then the body where the command has one. */
+/** Encodes a request: the header, followed by the body if the command has one. */
 export function encodeRequest(command: string, seq: number, body?: object): Uint8Array {
   const header = encode({ Command: command, Seq: seq });
   return body === undefined ? header : Buffer.concat([header, encode(body)]);
 }
 
 /**
- * The frames in a stream of bytes. The protocol does not say whether a value is a header or the body of the last one:
- * the receiver has to know, so `bodyFollows` is called at each header, after all earlier frames were handled. Throws
- * `RPC_GARBLED` at anything else; a frame that the end of the bytes cuts short is dropped.
+ * Decodes frames from a byte stream. The protocol does not mark values as headers or bodies, so `bodyFollows`
+ * is called for each header, after all earlier frames have been handled. Throws `RPC_GARBLED` on invalid
+ * data. A truncated final frame is dropped.
  */
 export async function* readFrames(
   chunks: AsyncIterable<Uint8Array>,

@@ -1,2 +1,2 @@
-/** Node's module `crypto`, loaded when it is needed: it takes a megabyte, and most nodes do without it until they stop. */
+/** Loads `node:crypto` lazily. It costs 1 MB, and most nodes do not need it until they stop. */
 export const crypto = () => process.getBuiltinModule('node:crypto');

@@ -1,4 +1,4 @@
-/** The names that an earlier release had. */
+/** Deprecated aliases for names from earlier releases. */
 import { Cluster, type ClusterOptions } from './cluster.ts';
 import type { QueryContext } from './query.ts';
 import type { ServiceRoute } from './route.ts';
@@ -26,7 +26,7 @@ export const Room = {
   },
 };
 
-/** A cluster with the methods that it had as a `Room`. */
+/** Adds the deprecated `Room` methods to a cluster. */
 export function roomOf(cluster: Cluster): Room {
   return Object.assign(cluster, { lookAgain: () => cluster.refresh() });
 }

@@ -14,7 +14,7 @@ export interface Details {
 
 export const DETAILS_BYTES_MAX = 262_144;
 
-/** The text as nodes exchange it, in one line. */
+/** The wire format of the details: one line of JSON. */
 const Text = v.pipe(
   v.string(),
   v.parseJson(),
@@ -38,7 +38,7 @@ export function formatDetails({ claims, settings }: Details): string {
   });
 }
 
-/** Undefined for a text that no node of this release has. */
+/** Returns undefined if the text is not valid in this version. */
 export function parseDetails(text: string): Details | undefined {
   const parsed = v.safeParse(Text, text);
   if (!parsed.success) return undefined;
@@ -50,9 +50,9 @@ export function digestOf(text: string): string {
   return crypto().createHash('sha256').update(text).digest('hex').slice(0, 16);
 }
 
-/** Each takes four bytes of the 512 at least. */
+/** Each route takes at least 4 of the 512 bytes. */
 const ROUTES_IN_TAGS_MAX = 128;
-/** A route that leads nowhere: a node of an earlier release takes one without any for the service of all requests. */
+/** A placeholder route. Earlier versions would send all requests to a node that announces no routes. */
 const NOWHERE = 'none.invalid';
 
 /**

@@ -9,7 +9,7 @@ import { readLines } from './read-lines.ts';
 import type { MemberRecord, QueryBody } from './wire.ts';
 
 export interface DirectQuery extends Pick<QueryBody, 'Name' | 'Payload'> {
-  /** The agent that is to answer. Another node may have taken over its address. */
+  /** The target agent. It is specified because another node may have taken over its address. */
   readonly to: string;
 }
 

@@ -24,7 +24,7 @@ export function formatEndpoint(host: string, port: number): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** Where a member listens for gossip; undefined for an address that is not one. */
+/** Returns a member's gossip endpoint, or undefined if its address is invalid. */
 export function endpointOf({ Addr, Port }: MemberRecord): string | undefined {
   const ip = ipLiteral(Addr);
   return ip && formatEndpoint(ip, Port);
@@ -32,7 +32,7 @@ export function endpointOf({ Addr, Port }: MemberRecord): string | undefined {
 
 const V4_MAPPED = '00000000000000000000ffff';
 
-/** The IP literal of the 4 or 16 bytes that the agent gives; undefined for any other number of bytes. */
+/** Formats a 4-byte or 16-byte address as an IP literal. Returns undefined for any other length. */
 export function ipLiteral(bytes: Uint8Array): string | undefined {
   if (bytes.length === 4) return bytes.join('.');
   if (bytes.length !== 16) return undefined;

@@ -4,7 +4,7 @@ import { isNodeName } from './node-name.ts';
 
 const MAX_REASON = 200;
 
-/** Serf delivers a query without its sender and its deadline, so the payload has them. */
+/** Serf delivers a query without its sender or deadline, so the payload carries them. */
 const AskEnvelope = v.object({
   from: v.pipe(v.string(), v.check(isNodeName, 'must be a node name')),
   /** Identifies the query in the logs of both nodes, and its two copies if it is direct. */
@@ -24,7 +24,7 @@ export function sealAsk(envelope: AskEnvelope): Uint8Array {
   return Buffer.from(JSON.stringify(envelope));
 }
 
-/** Checks what another node asks against the query's schema. Never throws. */
+/** Validates an incoming query against its schema. Never throws. */
 export function openAsk<Ask>(
   bytes: Uint8Array,
   schema: v.GenericSchema<Ask>,
@@ -40,7 +40,7 @@ export function sealAnswer(answer: unknown): Uint8Array {
   return Buffer.from(JSON.stringify({ answer }));
 }
 
-/** Cuts a reason that is too long for a packet. */
+/** Truncates the reason so that it fits in a packet. */
 export function sealRefusal(reason: string): Uint8Array {
   return Buffer.from(JSON.stringify({ refused: reason.slice(0, MAX_REASON) }));
 }

@@ -19,7 +19,7 @@ export const MEMBERSHIP_ERRORS = {
 
 export type MembershipErrorCode = keyof typeof MEMBERSHIP_ERRORS;
 
-/** The message has the problem and ends with what to do. */
+/** The message states the problem, followed by advice on how to fix it. */
 export class MembershipError extends Error {
   readonly code: MembershipErrorCode;
 

@@ -16,12 +16,13 @@ export interface Connection {
 }
 
 /**
- * A fake agent for cases that a real one cannot be driven to: wrong answers, or none. Its authentication is correct.
+ * A fake agent for cases that a real one cannot produce, such as invalid or missing responses. The handshake
+ * and authentication always succeed.
  */
 export class FakeAgent {
   /** How many connections there have been. */
   connections = 0;
-  /** How each connection that is over was ended by the other side. */
+  /** How each finished connection was closed. */
   readonly endings: ('ended' | 'cut off')[] = [];
   #down = false;
   #keepsOpen = false;
@@ -49,7 +50,7 @@ export class FakeAgent {
     return { host: '127.0.0.1', port: address.port, authKey: 'fake' };
   }
 
-  /** Ends all connections, and each new one at once, until `up`. */
+  /** Drops all current and new connections until `up` is called. */
   down(): void {
     this.#down = true;
     for (const socket of this.#sockets) socket.destroy();
@@ -59,7 +60,7 @@ export class FakeAgent {
     this.#down = false;
   }
 
-  /** From now on, it does not end a connection that the other side has ended. */
+  /** From now on, leaves connections half-open when the client closes its side. */
   keepOpen(): void {
     this.#keepsOpen = true;
   }
@@ -102,7 +103,7 @@ export class FakeAgent {
         else this.#behave({ command, seq, body: value }, connection);
       }
     } catch {
-      // The client has gone.
+      // The client disconnected.
     }
     if (!this.#keepsOpen) socket.end();
   }

@@ -1,7 +1,7 @@
 import { crypto } from './crypto.ts';
 import { MembershipError } from './errors.ts';
 
-/** Bytes of a key: AES-128, AES-192 or AES-256. */
+/** Key sizes in bytes for AES-128, AES-192 and AES-256. */
 const KEY_SIZES = [16, 24, 32];
 
 /** A new key for all nodes of a cluster: 32 random bytes, base64. */
@@ -10,13 +10,13 @@ export function generateGossipKey(): string {
 }
 
 /**
- * Reads a gossip key from a variable or a file, which may have a newline at its end: the base64 text, trimmed.
- * Throws `GOSSIP_KEY_INVALID`; the message never shows the key.
+ * Validates a base64 gossip key and returns it trimmed, because a key file may end with a newline. Throws
+ * `GOSSIP_KEY_INVALID`; the message never includes the key.
  */
 export function parseGossipKey(text: string): string {
   const key = text.trim();
   const bytes = Buffer.from(key, 'base64');
-  // Buffer skips what is not base64; Serf rejects it.
+  // Buffer ignores characters that are not base64, but Serf rejects them.
   if (bytes.toString('base64') !== key) {
     throw new MembershipError('GOSSIP_KEY_INVALID', 'The gossip key is not base64');
   }

@@ -35,6 +35,6 @@ export class HeartbeatSender {
 }
 
 function send(socket: Socket): void {
-  // Nothing piles up for a subscriber that does not read.
+  // Skip a subscriber that is not reading, so that heartbeats do not accumulate in its buffer.
   if (socket.writable && socket.writableLength === 0) socket.write('\n');
 }

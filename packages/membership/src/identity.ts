@@ -7,29 +7,29 @@ import { HEARTBEAT_SUBSCRIPTION, HeartbeatSender } from './heartbeat.ts';
 import { readLines } from './read-lines.ts';
 import { endAfter } from './time-limit.ts';
 
-/** One start of a node's container. */
+/** Identifies a node instance: one run of its container. */
 export interface Identity {
   readonly name: string;
   /** Its instance ID. */
   readonly boot: string;
 }
 
-/** Finds connections whose other end is gone without closing them, such as a node whose network was removed. */
+/** TCP keepalive detects peers that vanish without closing, such as a node whose network was removed. */
 const KEEP_ALIVE_MS = 1_000;
 const GREETING_BYTES_MAX = 200;
-/** A client that sends this line gets the node's details, in one. */
+/** The request for the node's details. The response is a single line. */
 const DETAILS = 'details\n';
 
 /**
- * Sends a node's identity to each client, and keeps the connection: it closes with the node. A client can request the
- * node's details, subscribe to heartbeats, or send a query.
+ * Sends the node's identity to each client and keeps the connection open until the node exits. A client can
+ * request the node's details, subscribe to heartbeats, send a query, or announce its own departure.
  */
 export class IdentityServer {
   /** See `detailsOf`; empty where there are none. */
   details = '';
   /** Returns the form of the details that the client at this address may see. By default, that is all of them. */
   disclose: (details: string, address: string) => Promise<string> = async (details) => details;
-  /** Another node ends. Resolves when this one has told all others, or with false where it does not believe it. */
+  /** Handles a departure notice. Resolves with true once it is relayed, or with false if it is rejected. */
   onFarewell: ((farewell: Farewell, address: string) => Promise<boolean>) | undefined;
   /** Returns the sealed answer to a query from this address; undefined if it gets none. */
   onQuery: ((query: DirectQuery, address: string) => Promise<Uint8Array | undefined>) | undefined;
@@ -40,20 +40,19 @@ export class IdentityServer {
     this.#server = createServer((socket) => {
       socket.on('error', () => undefined).setKeepAlive(true, KEEP_ALIVE_MS);
       socket.write(greetingOf(identity));
-      socket.on('data', (chunk) => void this.#answer(socket, String(chunk)));
+      socket.on('data', (chunk) => void this.#respond(socket, String(chunk)));
     });
-    // It does not keep the process running.
     this.#server.unref();
   }
 
-  /** @param port where that is taken, any free port is used */
+  /** @param port the preferred port; if it is in use, any free port is chosen */
   static async listen(identity: Identity, port: number): Promise<IdentityServer> {
     const server = new IdentityServer(identity);
     await listen(server.#server, port).catch(() => listen(server.#server, 0));
     return server;
   }
 
-  async #answer(socket: Socket, line: string): Promise<void> {
+  async #respond(socket: Socket, line: string): Promise<void> {
     const address = (socket.remoteAddress ?? '').replace(/^::ffff:/, '');
     if (line === HEARTBEAT_SUBSCRIPTION) this.#heartbeats.add(socket);
     if (line === DETAILS) socket.write(`${await this.disclose(this.details, address)}\n`);
@@ -61,7 +60,7 @@ export class IdentityServer {
     if (query) socket.end(`${Buffer.from((await this.onQuery?.(query, address)) ?? [])}\n`);
     const farewell = parseFarewell(line);
     if (!farewell) return;
-    // This node's own agent may be away, or it ends itself.
+    // This fails if the local agent is down or this node is also stopping.
     const isKnown = await this.onFarewell?.(farewell, address).catch(() => false);
     if (isKnown) socket.end(farewellAnswer);
   }
@@ -72,7 +71,7 @@ export class IdentityServer {
 }
 
 async function listen(server: Server, port: number): Promise<void> {
-  // Without a host it listens on IPv6 and IPv4, as far as there is either.
+  // Without a host, Node listens on both IPv6 and IPv4, where available.
   server.listen(port);
   await once(server, 'listening');
 }
@@ -81,7 +80,7 @@ function greetingOf({ name, boot }: Identity): string {
   return `rollcall ${name} ${boot}\n`;
 }
 
-/** The connection to the node, which ends when the node does; or why it is not there. */
+/** Either a connection that stays open until the node exits, or the reason why the check failed. */
 export type IdentityCheck =
   | { readonly connection: Socket }
   | { readonly problem: string; readonly isAnotherNode: boolean };
@@ -92,9 +91,9 @@ export interface NodeEndpoint {
 }
 
 /**
- * Checks that a node is where its identity server should be. Never rejects.
+ * Verifies that the expected node instance is listening at this endpoint. Never rejects.
  *
- * @param limitMs how long its greeting may take
+ * @param limitMs the timeout for its greeting
  */
 export async function checkIdentity(
   identity: Identity,
@@ -116,7 +115,7 @@ export async function checkIdentity(
   }
 }
 
-/** Asks a node's identity server for the node's details. Rejects when it does not answer in time. */
+/** Requests a node's details from its identity server. Rejects on a timeout or a connection error. */
 export async function askForDetails(at: NodeEndpoint, limitMs: number): Promise<string> {
   const socket = connectTo(at);
   const limit = endAfter(limitMs, socket);
@@ -133,6 +132,6 @@ export async function askForDetails(at: NodeEndpoint, limitMs: number): Promise<
 
 function connectTo({ address, port }: NodeEndpoint): Socket {
   const socket = connect({ host: address, port });
-  // Its user gets `close`, too.
+  // Errors can be ignored here, because the caller also receives `close`.
   return socket.on('error', () => undefined).setKeepAlive(true, KEEP_ALIVE_MS);
 }

@@ -8,60 +8,67 @@ import type { IsReachable } from './reachable.ts';
 import { BACKEND } from './tags.ts';
 import type { MemberRecord } from './wire.ts';
 
-/** So that an address that does not answer does not delay the others. */
+/** Probes run in parallel so that an unresponsive address does not delay the others. */
 const PROBES_AT_ONCE = 3;
 const MIN_RETRY_MS = 100;
 const MAX_RETRY_MS = 1_000;
 const SEEDS_CHECK_MS = 30_000;
-/** How long a node is alone before it logs that. The first node of a cluster is, too, so it is not a warning. */
+/**
+ * How long a node is alone before it logs that. It is not a warning, because a cluster's first node is alone
+ * too.
+ */
 const ALONE_REPORTED_MS = 10_000;
-/** Keys change when a node starts again. Each attempt is a line in the agents' logs on both sides. */
+/** Key mismatches are retried slowly: keys change only on restart, and both agents log every attempt. */
 const KEY_RETRY_MS = 10_000;
-/** By then the clock of this node's agent is past the time that others may have for an earlier leave of it. */
+/**
+ * After this delay, the agent's Lamport clock is ahead of any earlier leave that others recorded for this
+ * node.
+ */
 const SECOND_JOIN_MS = 2_000;
 
 export interface JoinerOptions {
   /** The name of this node's agent. */
   node: string;
-  /** As configured, for the log. */
+  /** The seeds as configured, used only for logging. */
   seeds: readonly string[];
   resolveSeeds(): Promise<readonly string[]>;
   isReachable: IsReachable;
   join(addresses: readonly string[]): Promise<number>;
-  /** Reads the members again, which ends in a call of `observe`. */
+  /** Rereads the member list, which results in a call to `observe`. */
   refresh(): Promise<void>;
   keyMismatch: Pick<KeyMismatch, 'notice'>;
   /**
-   * Called with the reason when the node is alone because of its gossip key, and with `undefined` when that is over.
+   * Called with a message when a gossip key mismatch isolates the node, and with `undefined` once it is
+   * resolved.
    */
   onProblem(problem: string | undefined): void;
   log: Log;
 }
 
 /**
- * Joins the node to the cluster, and again whenever no other member is alive: by the last known addresses and those of
- * the seeds, until one answers. Every 30 s it checks that each seed is a member, so that two parts of a cluster that
- * never met, or lost each other for good, become one. A balancer that knows no backend checks every second, because
- * after a partition, Docker's DNS may at first lead it only to other new balancers.
+ * Joins the node to the cluster, and rejoins whenever no other member is alive. It tries the last known
+ * addresses and the seeds until one responds. Every 30 s it checks that each seed is a member, which merges
+ * parts of a cluster that never met or have forgotten each other. A balancer that knows no backend checks
+ * every second, because after a partition, Docker's DNS may initially return only other new balancers.
  *
- * It joins twice. Serf 0.10 gives a leave a later time whenever two agents exchange it (`MergeRemoteState`). An agent
- * that arrives while this node comes back may therefore take the first join for older than the leave, and would show
- * this node as `leaving` for good.
+ * It joins twice. Serf 0.10 advances a leave's Lamport time whenever two agents exchange it
+ * (`MergeRemoteState`). An agent that arrives while this node rejoins may therefore consider the first join
+ * older than the leave, and would show this node as `leaving` forever.
  */
 export class Joiner {
   readonly #options: JoinerOptions;
   readonly #attempts = new OneAtATime(() => this.#attempt());
   readonly #backoff = new Backoff(MIN_RETRY_MS, MAX_RETRY_MS);
-  /** The addresses of the other members, as of when there were any. */
+  /** The last non-empty list of the other members' addresses. */
   #known: readonly string[] = [];
   /** The addresses of all members that are alive or leaving, the node's own included. */
   #present: ReadonlySet<string> = new Set();
   #alone = true;
   #lacksBackends = false;
-  /** When to log that the node is alone, by `performance.now()`. */
+  /** When to log that the node is alone, as a `performance.now()` timestamp. */
   #reportAloneAt = performance.now() + ALONE_REPORTED_MS;
   /** Why a join of the last attempt failed, if one did. */
-  #refusal: string | undefined;
+  #joinError: string | undefined;
   /** Addresses whose gossip key differs: what is wrong, and when to try again. */
   readonly #mismatches = new Map<string, { readonly problem: string; readonly retryAt: number }>();
   #problem: string | undefined;
@@ -75,7 +82,7 @@ export class Joiner {
     this.#options = options;
   }
 
-  /** To be called at each refresh. */
+  /** Call this after every refresh. */
   observe(records: readonly MemberRecord[]): void {
     const { node, log } = this.#options;
     const present = records.filter(({ Status }) => Status === 'alive' || Status === 'leaving');
@@ -102,7 +109,7 @@ export class Joiner {
     this.#scheduleSecondJoin();
   }
 
-  /** Resolves the seeds for the first attempt: to be called early, as that may take a while. */
+  /** Starts resolving the seeds for the first attempt. Call this early, because DNS may be slow. */
   prepare(): void {
     this.#prepared = this.#options.resolveSeeds();
   }
@@ -112,7 +119,7 @@ export class Joiner {
     await this.#attempts.run();
   }
 
-  /** Joins nothing any more. */
+  /** Stops all join attempts. */
   close(): void {
     this.#closed = true;
     clearTimeout(this.#nextAttempt);
@@ -120,7 +127,7 @@ export class Joiner {
   }
 
   async #attempt(): Promise<void> {
-    this.#refusal = undefined;
+    this.#joinError = undefined;
     if (this.#alone) await this.#joinAll(this.#known);
     const resolving = this.#prepared ?? this.#options.resolveSeeds();
     this.#prepared = undefined;
@@ -149,15 +156,15 @@ export class Joiner {
     this.#reportAloneAt = Number.POSITIVE_INFINITY;
     const { seeds, log } = this.#options;
     const others = seedAddresses.filter((address) => !this.#present.has(address));
-    const reason = this.#refusal ?? this.#problem;
+    const reason = this.#joinError ?? this.#problem;
     const silence = others.length === 0 ? 'the seeds resolve to no other node' : 'no seed is responding';
     const why = reason === undefined ? silence : 'no other node accepts this one';
     log.info({ seeds, addresses: others, reason }, `not joined yet: ${why}`);
   }
 
   /**
-   * Joins one address after the other, until each is a member's or was tried. A join of one address brings all that the
-   * other side knows; one of several takes as long for each.
+   * Joins the addresses one at a time, until each is either a member or has been tried. One join discovers
+   * every member that the peer knows, whereas passing several addresses would cost a full sync for each.
    */
   async #joinAll(addresses: readonly string[]): Promise<void> {
     const isDue = (address: string) => performance.now() >= (this.#mismatches.get(address)?.retryAt ?? 0);
@@ -186,7 +193,7 @@ export class Joiner {
     if (!isDone) this.#scheduleSecondJoin();
   }
 
-  /** @returns whether it worked */
+  /** @returns whether the join succeeded */
   async #join(address: string): Promise<boolean> {
     const { join, refresh, keyMismatch, log } = this.#options;
     try {
@@ -195,11 +202,11 @@ export class Joiner {
       await refresh();
       return true;
     } catch (error) {
-      this.#refusal = messageOf(error);
-      const problem = keyMismatch.notice(address, this.#refusal);
+      this.#joinError = messageOf(error);
+      const problem = keyMismatch.notice(address, this.#joinError);
       if (problem === undefined) this.#mismatches.delete(address);
       else this.#mismatches.set(address, { problem, retryAt: performance.now() + KEY_RETRY_MS });
-      log.debug({ address, reason: this.#refusal }, 'could not join');
+      log.debug({ address, reason: this.#joinError }, 'could not join');
       return false;
     }
   }

@@ -1,8 +1,8 @@
 import type { Log } from './log.ts';
 
 /**
- * The errors of an agent about another one with a different key (net.go and security.go of memberlist). The other one
- * answers with the same text, so it means the same on both sides.
+ * The errors that an agent reports for a peer with a different key (memberlist's net.go and security.go).
+ * Each text means the same on the joining side and the receiving side.
  */
 const DIFFERENCES: readonly (readonly [error: string, difference: string])[] = [
   ['No installed keys could decrypt', 'has a different gossip key'],
@@ -10,10 +10,12 @@ const DIFFERENCES: readonly (readonly [error: string, difference: string])[] = [
   ['Encryption is configured but remote state is not encrypted', 'has no gossip key, but this node has one'],
 ];
 
-/** An agent logs a line for each attempt of another one, several a second; here there is one warning for each node. */
+/**
+ * The maximum number of nodes to warn about. Each gets one warning, whereas the agent logs several a second.
+ */
 const MAX_WARNINGS = 100;
 
-/** Finds nodes whose gossip key differs, whichever of the two tried to join the other. */
+/** Detects nodes with a different gossip key, regardless of which side initiated the join. */
 export class KeyMismatch {
   readonly #log: Log;
   readonly #warned = new Set<string>();
@@ -24,8 +26,8 @@ export class KeyMismatch {
 
   /**
    * @param address `host:port` of the other node
-   * @param error why the agent could not join it
-   * @returns what is wrong, for people; undefined when it is not the key
+   * @param error the agent's error for the failed join
+   * @returns a message for users, or undefined if the error is not a key mismatch
    */
   notice(address: string, error: string): string | undefined {
     const difference = DIFFERENCES.find(([text]) => error.includes(text))?.[1];
@@ -39,7 +41,7 @@ export class KeyMismatch {
     return problem;
   }
 
-  /** @param line of the agent's log */
+  /** @param line a line of the agent's log */
   noticeLine(line: string): void {
     const [, error, address] = /\[ERR\] memberlist: (.+) from=(\S+)/.exec(line) ?? [];
     if (error !== undefined && address !== undefined) this.notice(address, error);

@@ -6,9 +6,9 @@ const POLL_INTERVAL_MS = 20;
 const NEXT_GOSSIP_MS = 220;
 
 /**
- * Resolves when others know that an agent, which was asked to leave, has left. It tells them first that it is leaving. When
- * that is sent, its own record says `left`, and the next gossip notifies the others. If one misses it, that takes the agent
- * for `leaving` until it finds it gone.
+ * Resolves when other members know that a leaving agent has left. The agent first broadcasts its intent to
+ * leave. Once that is sent, its own record shows `left`, and the next gossip round notifies the others. A
+ * member that misses that round shows the agent as `leaving` until it detects that the agent is gone.
  *
  * @param self the agent's name
  */

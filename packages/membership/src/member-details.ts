@@ -7,16 +7,16 @@ import type { Member, View } from './view.ts';
 
 /** How long a view waits for details. On the same network they take a few ms. */
 const WAIT_MS = 500;
-const LIMIT_MS = 5_000;
-/** Between two attempts at the same details. */
+const TIMEOUT_MS = 5_000;
+/** The minimum interval between attempts to fetch the same details. */
 const RETRY_MS = 1_000;
-/** One of them may have lost its power, or be behind a firewall. */
+/** Details are requested from several members in parallel, because one may be down or behind a firewall. */
 const ASKED_AT_ONCE = 3;
 
 export interface MemberDetailsOptions {
-  /** Whether this node has to know the details of such a one. */
+  /** Whether this node needs the details of a backend with these tags. */
   readonly isNeeded: (tags: BackendTags) => boolean;
-  /** Details have come, or cannot be had, after a view had to do without them. */
+  /** Called when a fetch succeeds or fails after a view has been published without its result. */
   readonly onLate: () => void;
   readonly gossipKey?: string | undefined;
   /** Whether this node keeps the members' settings as well as their routes. Default: it does. */
@@ -32,7 +32,7 @@ interface Text {
 }
 
 interface Backend {
-  /** As in the view. */
+  /** The member as it appears in the view, without its details. */
   readonly member: Member;
   readonly tags: BackendTags;
   /** The digest of its details. */
@@ -47,14 +47,14 @@ interface Completed {
 }
 
 /**
- * Completes members by the details that their tags only name. A member without them is refused: its settings may say who is
- * let in.
+ * Fetches the details that members' tags reference by digest, and merges them into the view. A member whose
+ * details are missing is rejected, because its settings may restrict access.
  */
 export class MemberDetails {
   readonly #options: MemberDetailsOptions;
-  /** By digest: the nodes of a service mostly have the same. */
+  /** Keyed by digest, because the nodes of a service usually share the same details. */
   #texts: ReadonlyMap<string, Text> = new Map();
-  /** By name. */
+  /** Keyed by member name. */
   #completed: ReadonlyMap<string, Completed> = new Map();
 
   constructor(options: MemberDetailsOptions) {
@@ -99,8 +99,8 @@ export class MemberDetails {
   }
 
   /**
-   * @param holders the members that have announced them
-   * @returns the first attempt: a view does not wait for others
+   * @param holders the members that announce this digest
+   * @returns a promise only for the first attempt, because a view does not wait for retries
    */
   #ask(digest: string, holders: readonly Backend[]): Promise<void> | undefined {
     const text = this.#texts.get(digest);
@@ -146,7 +146,7 @@ export class MemberDetails {
   #completeOne({ member, tags, digest }: Backend): Completed | (Member & { readonly refused: string }) {
     const text = this.#texts.get(digest);
     const before = this.#completed.get(member.name);
-    // While new ones are asked for, those from before hold.
+    // The instance's previous details stay in effect until the new ones arrive.
     const details = text?.details ?? (before?.boot === tags.boot ? before.details : undefined);
     const { name, address, status } = member;
     if (!details) {
@@ -165,7 +165,7 @@ export class MemberDetails {
   }
 }
 
-/** From the first of these members that hands them over. */
+/** Returns the details from the first of these members to respond with them. */
 async function firstDetails(holders: readonly Backend[], key: string | undefined): Promise<Details> {
   try {
     return await Promise.any(holders.map((holder) => detailsFrom(holder, key)));
@@ -180,7 +180,7 @@ async function detailsFrom(
   key: string | undefined,
 ): Promise<Details> {
   const port = tags.identityPort ?? 0;
-  const text = await askForDetails({ address, port }, LIMIT_MS).catch((error) => {
+  const text = await askForDetails({ address, port }, TIMEOUT_MS).catch((error) => {
     const advice = 'open it in the firewalls between hosts';
     throw new Error(`port ${port} of ${address} is not responding (${messageOf(error)}); ${advice}`);
   });

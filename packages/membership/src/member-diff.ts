@@ -11,7 +11,7 @@ export interface Change {
   before?: Member;
 }
 
-/** The changes from one view to the next, sorted by name; without a view before, every member is new. */
+/** Returns the changes between two views, sorted by name. Without a previous view, every member is new. */
 export function diffViews(before: View | undefined, after: View): Change[] {
   const known = new Map((before?.members ?? []).map((member) => [member.name, member]));
   const present = new Set(after.members.map((member) => member.name));

@@ -4,8 +4,9 @@ const NODE_NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/;
 const MAX_SHOWN = 60;
 
 /**
- * Whether this is a valid name of a node: up to 63 of `A-Z a-z 0-9 . _ -`, the first a letter or a digit. Serf takes
- * any bytes; only a valid name may become a file name, a server's name or a word of a command.
+ * Whether this is a valid node name: up to 63 characters from `A-Z a-z 0-9 . _ -`, starting with a letter or
+ * digit. Serf accepts any bytes, but only a valid name is safe as a file name, server name or command
+ * argument.
  */
 export function isNodeName(name: string): boolean {
   return NODE_NAME.test(name);

@@ -1,6 +1,4 @@
-/**
- * Runs a task on request, but never twice at a time: all requests during a run share one more run after it.
- */
+/** Runs a task on demand, but never concurrently. All calls during a run share a single follow-up run. */
 export class OneAtATime<Result> {
   readonly #task: () => Promise<Result>;
   #running: Promise<Result> | undefined;

@@ -15,7 +15,8 @@ export function identityPortFor(gossipPort: number): number {
 }
 
 /**
- * Moves a default port by the same difference as the gossip port, as nodes that share a network need different ports.
+ * Offsets a default port by the same amount as the gossip port, because nodes that share a network namespace
+ * need distinct ports.
  */
 function shifted(defaultPort: number, gossipPort: number): number {
   const port = defaultPort + gossipPort - DEFAULT_GOSSIP_PORT;

@@ -1,6 +1,6 @@
 import * as v from 'valibot';
 
-/** A question that nodes ask each other. Both ends check what they receive against its schemas. */
+/** A typed Serf query. Both sides validate what they receive against its schemas. */
 export interface Query<Ask, Answer> {
   readonly name: string;
   readonly ask: v.GenericSchema<Ask>;
@@ -12,7 +12,7 @@ export interface Query<Ask, Answer> {
   readonly isDirect?: boolean;
 }
 
-/** Payloads travel as JSON, of which about 850 bytes fit. */
+/** Payloads are sent as JSON and are limited to about 850 bytes. */
 export function defineQuery<Ask, Answer>(query: Query<Ask, Answer>): Query<Ask, Answer> {
   return Object.freeze({ ...query });
 }
@@ -25,8 +25,9 @@ const DrainedNode = v.object({
 const InFlight = v.pipe(v.number(), v.integer(), v.minValue(0));
 
 /**
- * Asks a balancer to send no new requests to a node. It answers as soon as it sends none: `applied`, and how many
- * requests it still has in flight there. With `idle` it need not be asked `idleQuery`; an earlier release never says so.
+ * Asks a balancer to stop sending new requests to a node. Once it has, it answers with `applied` and the
+ * number of requests still in flight. If the answer includes `idle`, `idleQuery` can be skipped; earlier
+ * versions never include it.
  */
 export const drainQuery = defineQuery({
   name: 'drain',
@@ -48,30 +49,30 @@ export const idleQuery = defineQuery({
 
 export interface AskOptions<Answer> {
   /**
-   * The nodes that are to answer, the asking one only if it is named; `ask` resolves as soon as all of them have.
-   * Without it, any node may answer. The names travel with the query and count towards its 1,024 bytes.
+   * The nodes to query. The local node is included only if it is listed. `ask` resolves as soon as all have
+   * answered. If omitted, any node may answer. The names count towards the query's limit of 1,024 bytes.
    */
   nodes?: readonly string[];
-  /** How long to wait, ms. Gossip takes up to 200 of it to reach all nodes. */
+  /** The timeout in ms. It includes up to 200 ms for gossip to reach all nodes. */
   timeoutMs: number;
-  /** Called after each answer: whether the answers so far are enough. */
+  /** Called after each answer. Return true to stop waiting for more. */
   until?: (answers: ReadonlyMap<string, Answer>) => boolean;
   /** When it aborts, `ask` rejects with its reason. */
   signal?: AbortSignal;
 }
 
 export interface Answers<Answer> {
-  /** By the name of the node. */
+  /** Keyed by node name. */
   answers: Map<string, Answer>;
-  /** Nodes that could not answer, or answered something else, and why. */
+  /** The nodes whose handler failed or whose answer was invalid, with the reason. */
   refused: Map<string, string>;
-  /** Those of `nodes` that did not answer in time: an answer is one UDP packet, and may be lost. */
+  /** The `nodes` that did not answer in time. An answer is a single UDP packet and may be lost. */
   missing: string[];
 }
 
 /** What a handler gets besides the payload. */
 export interface QueryContext {
-  /** The agent of the node that asks: see `agentName`. */
+  /** The sender's agent name. See `agentName`. */
   from: string;
   /** Aborts when an answer would come too late. */
   signal: AbortSignal;
@@ -91,8 +92,8 @@ export interface Queries {
     options: AskOptions<Answer>,
   ): Promise<Answers<Answer>>;
   /**
-   * Answers a query from now on. What the handler throws reaches the asking node as a refusal; what it returns after
-   * the deadline is dropped. Throws `QUERY_ANSWERED_TWICE`.
+   * Registers the handler for a query. An error that it throws appears in the sender's `refused`, and an
+   * answer after the deadline is dropped. Throws `QUERY_ANSWERED_TWICE`.
    */
   answer<Ask, Answer>(query: Query<Ask, Answer>, handler: AnswerHandler<Ask, Answer>): void;
 }

@@ -3,21 +3,21 @@ import { DEFAULT_GOSSIP_PORT } from './agent-config.ts';
 import { parseEndpoint } from './endpoint.ts';
 import { endAfter } from './time-limit.ts';
 
-const LIMIT_MS = 500;
+const TIMEOUT_MS = 500;
 
 /** Whether a node's gossip port, given as `ip:port` or `[ip]:port`, accepts connections. */
 export type IsReachable = (address: string) => Promise<boolean>;
 
 /**
- * Tries a TCP connection, for 500 ms at most. A join of an address that does not answer takes Serf up to 10 s, and
- * delays all other joins.
+ * Probes with a TCP connection and a 500 ms timeout. Joining an unresponsive address takes Serf up to 10 s
+ * and delays all other joins.
  */
 export const isReachable: IsReachable = (address) => {
   const endpoint = parseEndpoint(address, DEFAULT_GOSSIP_PORT);
   if (!endpoint) return Promise.resolve(false);
   const socket = createConnection(endpoint);
   return new Promise((resolve) => {
-    const timer = endAfter(LIMIT_MS, socket);
+    const timer = endAfter(TIMEOUT_MS, socket);
     const settle = (reachable: boolean) => {
       clearTimeout(timer);
       socket.destroy();

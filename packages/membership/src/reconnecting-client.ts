@@ -10,10 +10,10 @@ const MAX_RETRY_MS = 1_000;
 
 export interface ReconnectingOptions {
   rpc: RpcOptions;
-  /** Called with each new connection before it is used: for its subscriptions. */
+  /** Sets up subscriptions on each new connection before it is used. */
   prepare?(client: SerfClient): Promise<void>;
   onReady?(): void;
-  /** Called once for each outage. Attempts follow, after 10 ms at first, each second in the end. */
+  /** Called once per outage. Reconnection attempts then back off from 10 ms to 1 s. */
   onOutage(reason: string): void;
 }
 
@@ -33,7 +33,7 @@ export class ReconnectingClient {
     return this.#client.promise;
   }
 
-  /** Resolves when the agent has ended the connection, too, or after `limitMs`. */
+  /** Resolves when the agent has closed its side of the connection, or after `limitMs`. */
   async close(limitMs?: number): Promise<void> {
     const reason = closedError();
     this.#closing.abort(reason);

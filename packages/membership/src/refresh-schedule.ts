@@ -1,32 +1,34 @@
 import { OneAtATime } from './one-at-a-time.ts';
 
 /**
- * Between refreshes for events, this many times as long passes as the last one took: they take a third of the time at
- * most ...
+ * The rest between event-driven refreshes, as a multiple of the last one's duration. This limits refreshing
+ * to a third of the time.
  */
 const REST_FACTOR = 2;
-/** ... but at most this long, ms: a refresh that waited for the agent says nothing about the next one. */
+/**
+ * Caps the rest, because a refresh that had to wait for the agent does not predict the cost of the next one.
+ */
 const MAX_REST_MS = 2_000;
-/** A refresh may be delayed by up to this time, ms, as changes often follow each other closely. */
+/** Up to this much rest can be deferred, so that a short burst of changes is handled without delay. */
 const MAX_DEBT_MS = 100;
 
 export interface RefreshScheduleOptions {
-  /** The time from one refresh to the next without any event, ms. */
+  /** The interval between refreshes when there are no events, in ms. */
   readonly pollIntervalMs: number;
   readonly refresh: () => Promise<void>;
-  /** Called when a refresh fails that no caller waits for. */
+  /** Called when a background refresh fails. */
   readonly onError: (error: unknown) => void;
 }
 
 /**
- * When to refresh: never twice at a time, at once after an event unless there are many, and at an interval without any,
- * as an event may be lost.
+ * Schedules refreshes, one at a time. An event triggers one immediately, subject to a rate limit. It also
+ * polls, because events can be lost.
  */
 export class RefreshSchedule {
   readonly #options: RefreshScheduleOptions;
   readonly #runs = new OneAtATime(() => this.#refreshOnce());
   #timer: NodeJS.Timeout | undefined;
-  /** An event has come since the last refresh began. */
+  /** Whether an event has arrived since the last refresh began. */
   #hasEvent = false;
   #restsUntil = Number.NEGATIVE_INFINITY;
   #nextPollAt: number;
@@ -47,7 +49,7 @@ export class RefreshSchedule {
     return this.#runs.run();
   }
 
-  /** To be called at each event. */
+  /** Call this for every event. */
   refreshSoon(): void {
     if (this.#hasEvent) return;
     this.#hasEvent = true;

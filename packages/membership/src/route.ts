@@ -1,23 +1,24 @@
 import { domainToASCII } from 'node:url';
 
 /**
- * A route that leads to a service, in its only spelling:
+ * A route to a service, in canonical form:
  * - `shop.example.com/api`: requests to this host whose path is `/api` or below it
  * - `shop.example.com`: all requests to this host
- * - `*.example.com`, also with a path: such requests to any host below it that has no route of its own
- * - `/api`: such paths at any host that has no route for them; `/` is everything
+ * - `*.example.com`, optionally with a path: a wildcard for subdomains that have no route of their own
+ * - `/api`: these paths on any host that has no route for them; `/` matches everything
  * - `tcp:5432`: connections to this port
- * - `tls:db.example.com:5432`: those by TLS that ask for this host, decrypted by the balancer
- * - `sni:db.example.com:5432`: the same, left encrypted for the app
- * - `@internal`: nothing from outside; other containers call the service by its name
+ * - `tls:db.example.com:5432`: TLS connections with this server name (SNI), terminated by the balancer
+ * - `sni:db.example.com:5432`: the same, but with TLS passed through to the app
+ * - `@internal`: no external traffic; other containers call the service by its name
  *
- * Nodes announce this spelling. One of an earlier version rejects a member with any other, so what people may write
- * beyond it is converted. A host with an underscore cannot be, and stays refused.
+ * Nodes announce this form. Earlier versions reject a member that uses any other, so user input is
+ * normalized. A host with an underscore cannot be normalized and is rejected.
  */
 export type Route = string;
 
 /**
- * A route, and since when the node's service has it (ms since the epoch): of several services the first one gets it.
+ * A route and the time when the service acquired it, in ms since the epoch. If several services have the same
+ * route, the earliest wins.
  */
 export interface ServiceRoute {
   readonly route: Route;
@@ -33,20 +34,25 @@ export const DEFAULT_ROUTE: Route = '/';
 export const INTERNAL_ROUTE: Route = '@internal';
 
 const HOST = /^(?=.{1,253}$)[a-z0-9](?:[a-z0-9-]{0,62})(?:\.[a-z0-9](?:[a-z0-9-]{0,62}))*$/;
-// No character that has a meaning in a HAProxy map, in its command line or in a list of routes.
+// Excludes characters that are special in an HAProxy map, an HAProxy command or a list of routes.
 const PATH = /^(?:\/[A-Za-z0-9._~%+:=&@-]+)*\/?$/;
 const PORT = /^(?:(tcp)|(tls|sni):([a-z0-9.-]+)):([1-9][0-9]{0,4})$/;
 const WILDCARD = '*.';
-/** A browser leaves them out of its requests: a balancer answers a host on each of its ports. */
+/**
+ * These ports are stripped from a route: browsers omit them, and a balancer serves a host on all of its
+ * ports.
+ */
 const DEFAULT_PORTS = ['80', '443'];
 
-/** A route to a port of the balancers: for every connection, or for those by TLS that ask for a host. */
+/**
+ * A route on a balancer port. It matches either every connection or TLS connections with a given server name.
+ */
 export type PortRoute = { readonly port: number } & (
   | { readonly by: 'tcp' }
   | { readonly by: 'tls' | 'sni'; readonly host: string }
 );
 
-/** Undefined for a route of HTTP. */
+/** Returns undefined for an HTTP route. */
 export function portRouteOf(route: Route): PortRoute | undefined {
   const [, , by, host = '', digits] = PORT.exec(route) ?? [];
   const port = Number(digits);
@@ -54,19 +60,19 @@ export function portRouteOf(route: Route): PortRoute | undefined {
   return by === undefined ? { by: 'tcp', port } : { by: by as 'tls' | 'sni', host, port };
 }
 
-/** The port of a route to one; undefined for a route of HTTP. */
+/** Returns the port of a `tcp:`, `tls:` or `sni:` route, or undefined for an HTTP route. */
 export function tcpPortOf(route: Route): number | undefined {
   return portRouteOf(route)?.port;
 }
 
-/** Whether a node of an earlier release knows this kind of route. */
+/** Whether nodes of earlier versions support this kind of route. */
 export function isKnownBefore(route: Route): boolean {
   return !route.startsWith(WILDCARD) && (portRouteOf(route)?.by ?? 'tcp') === 'tcp';
 }
 
 /**
- * Parses a route in any usual spelling: `http://Shop.Example.com:80/`, `münchen.example`. Undefined for what is not
- * one; `routesProblem` explains why.
+ * Parses and normalizes a route, such as `http://Shop.Example.com:80/` or `münchen.example`. Returns
+ * undefined if it is invalid; `routesProblem` explains why.
  */
 export function parseRoute(text: string): Route | undefined {
   const read = readRoute(text);
@@ -74,8 +80,9 @@ export function parseRoute(text: string): Route | undefined {
 }
 
 /**
- * Reads a list of routes, separated by commas; each is kept once. Undefined where one of them is not a route, or where
- * HTTP and ports are mixed: an app's port speaks HTTP, or something else.
+ * Parses a comma-separated list of routes and removes duplicates. Returns undefined if a route is invalid, if
+ * `@internal` is combined with others, or if HTTP and TCP routes are mixed, since an app's port has one
+ * protocol.
  */
 export function parseRoutes(text: string): readonly Route[] | undefined {
   const routes = text.split(',').map(parseRoute);
@@ -84,7 +91,7 @@ export function parseRoutes(text: string): readonly Route[] | undefined {
   return [...new Set(known)];
 }
 
-/** Why `parseRoutes` rejects a text, to be read after "is not allowed: "; undefined where it does not. */
+/** Returns why `parseRoutes` rejects the text, if it does. In messages, it follows "is not allowed: ". */
 export function routesProblem(text: string): string | undefined {
   const given = text.split(',');
   for (const each of given) {
@@ -121,7 +128,7 @@ function readRoute(text: string): Read {
   const host = readHost(site);
   if ('refused' in host) return host;
   if (scheme !== undefined && host.route === '') return { refused: `there is no host after ${scheme}://` };
-  // As browsers do.
+  // Percent-encode non-ASCII characters, as browsers do.
   const sent = path.replace(/[^\p{ASCII}\p{Cs}]+/gu, encodeURIComponent);
   if (!PATH.test(sent) || sent.split('/').some((part) => part === '.' || part === '..')) {
     return {
@@ -148,7 +155,7 @@ function readPortRoute(given: string): Read {
   return { refused: `a TLS route must be ${by}:HOST:PORT, with a port from 1 to 65535` };
 }
 
-/** The host of a route, which may begin with `*.`; empty for any. */
+/** Parses the host of a route, which may be a wildcard. An empty host matches any host. */
 function readHost(site: string): Read {
   if (site === '') return { route: '' };
   const [, name = '', port] = /^(.*?)(?::(\d+))?$/s.exec(site) ?? [];

@@ -16,12 +16,12 @@ export interface RpcAddress {
   port: number;
 }
 
-/** Takes one record of a subscription, unchecked; returns whether more will come. */
+/** Receives one unvalidated record of a subscription, and returns whether more are expected. */
 export type OnRecord = (record: unknown) => 'more' | 'last';
 
 interface Call {
   command: CommandName;
-  /** For a subscription: the first response acknowledges it, each later one has a record. */
+  /** Set for subscriptions. The first response is an acknowledgment, and each later one carries a record. */
   onRecord?: OnRecord;
   acknowledged: boolean;
   limit: NodeJS.Timeout;
@@ -29,16 +29,16 @@ interface Call {
   reject(error: MembershipError): void;
 }
 
-const CONNECT_LIMIT_MS = 5_000;
-/** How long an agent may take to end a connection that was closed here. */
-const CLOSE_LIMIT_MS = 1_000;
+const CONNECT_TIMEOUT_MS = 5_000;
+/** How long to wait for the agent to close its side of the connection. */
+const CLOSE_TIMEOUT_MS = 1_000;
 
 /**
- * One connection to an agent. Requests are sent at once, and the agent handles them strictly in that order. Each
- * failure rejects what is pending with a coded error, and resolves `closed`.
+ * One connection to an agent. Requests are pipelined, and the agent handles them strictly in order. A
+ * connection failure rejects all pending calls with a coded error and resolves `closed`.
  */
 export class RpcConnection {
-  /** Resolves when the connection has ended, with the reason; never rejects. */
+  /** Resolves with the reason when the connection closes. Never rejects. */
   readonly closed: Promise<MembershipError>;
   readonly #socket: Socket;
   readonly #where: string;
@@ -63,8 +63,8 @@ export class RpcConnection {
     const socket = createConnection({ host, port, noDelay: true });
     try {
       await new Promise<void>((resolve, reject) => {
-        socket.setTimeout(CONNECT_LIMIT_MS, () =>
-          reject(new Error(`no connection within ${CONNECT_LIMIT_MS} ms`)),
+        socket.setTimeout(CONNECT_TIMEOUT_MS, () =>
+          reject(new Error(`no connection within ${CONNECT_TIMEOUT_MS} ms`)),
         );
         socket.on('error', reject);
         socket.once('connect', resolve);
@@ -91,10 +91,10 @@ export class RpcConnection {
   }
 
   /**
-   * Ends the connection, and reads on until the agent has ended it, too: a connection that is cut off is an error in
-   * the agent's log. Resolves then, or after `limitMs`; what is pending rejects at once.
+   * Half-closes the connection and keeps reading until the agent closes its side, because the agent logs an
+   * error for a reset. Resolves then, or after `limitMs`. Pending calls reject immediately.
    */
-  async close(limitMs = CLOSE_LIMIT_MS): Promise<void> {
+  async close(limitMs = CLOSE_TIMEOUT_MS): Promise<void> {
     this.#end(new MembershipError('RPC_CLOSED', `The connection to ${this.#where} was closed by the client`));
     this.#socket.end();
     const limit = setTimeout(() => this.#socket.destroy(), limitMs);
@@ -153,7 +153,7 @@ export class RpcConnection {
     if (call.onRecord && error === '') call.acknowledged = true;
     else this.#calls.delete(seq);
     if (error === '') call.resolve(body);
-    else call.reject(this.#refusal(call.command, error));
+    else call.reject(this.#rejection(call.command, error));
   }
 
   #callOf(seq: number): Call {
@@ -162,7 +162,7 @@ export class RpcConnection {
     throw new MembershipError('RPC_GARBLED', `The agent at ${this.#where} responded to an unknown request`);
   }
 
-  #refusal(command: CommandName, error: string): MembershipError {
+  #rejection(command: CommandName, error: string): MembershipError {
     const unauthorized = error === AUTHENTICATION_REQUIRED || error === INVALID_AUTH_TOKEN;
     const what = `The agent at ${this.#where} rejected "${command}": ${error}`;
     return new MembershipError(unauthorized ? 'RPC_UNAUTHORIZED' : 'RPC_REFUSED', what);

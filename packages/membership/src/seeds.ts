@@ -2,17 +2,17 @@ import { lookup } from 'node:dns/promises';
 import { type Endpoint, formatEndpoint, parseEndpoint } from './endpoint.ts';
 import { MembershipError } from './errors.ts';
 
-/** Where a member may be found: an IP address, or a name that stands for any number of them. */
+/** An endpoint to join: an IP address, or a DNS name that resolves to any number of addresses. */
 export type Seed = Endpoint;
 
-/** As `parseEndpoint`, but throws `SEED_INVALID`. */
+/** Like `parseEndpoint`, but throws `SEED_INVALID`. */
 export function parseSeed(text: string, defaultPort: number): Seed {
   const seed = parseEndpoint(text, defaultPort);
   if (seed) return seed;
   throw new MembershipError('SEED_INVALID', `The seed ${JSON.stringify(text)} is not an address`);
 }
 
-/** All addresses of the seeds, as `join` takes them; seeds that do not resolve within `limitMs` are left out. */
+/** Resolves the seeds to addresses for `join`, omitting seeds that do not resolve within `limitMs`. */
 export async function resolveSeeds(seeds: readonly Seed[], limitMs: number): Promise<string[]> {
   const resolved = await Promise.all(seeds.map((seed) => resolveSeed(seed, limitMs)));
   return [...new Set(resolved.flat())];

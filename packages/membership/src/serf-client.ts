@@ -17,12 +17,12 @@ export interface RpcOptions extends RpcAddress {
 export type LogLevel = 'TRACE' | 'DEBUG' | 'INFO' | 'WARN' | 'ERR';
 
 /**
- * A typed connection to one Serf agent. Each method throws `MembershipError`: `RPC_REFUSED` with the agent's message,
- * `RPC_CLOSED`, `RPC_TIMEOUT` or `RPC_GARBLED`. Commands run one after the other: what must not wait for a slow one
- * needs a connection of its own.
+ * A typed connection to one Serf agent. Each method can throw `MembershipError`: `RPC_REFUSED` with the
+ * agent's message, `RPC_CLOSED`, `RPC_TIMEOUT` or `RPC_GARBLED`. Commands run serially, so use a separate
+ * connection for any that must not wait behind a slow one.
  */
 export class SerfClient {
-  /** Resolves when the connection has ended, with the reason; never rejects. */
+  /** Resolves with the reason when the connection closes. Never rejects. */
   readonly closed: Promise<MembershipError>;
   readonly #connection: RpcConnection;
 
@@ -35,7 +35,8 @@ export class SerfClient {
   static async connect({ authKey, ...address }: RpcOptions): Promise<SerfClient> {
     const connection = await RpcConnection.open(address);
     try {
-      // Before anything else: the agent takes the body of an unauthenticated command for the next header.
+      // Authenticate first, because the agent misreads the body of an unauthenticated command as the next
+      // header.
       await Promise.all([
         connection.call('handshake', { Version: IPC_VERSION }),
         connection.call('auth', { AuthKey: authKey }),
@@ -47,7 +48,7 @@ export class SerfClient {
     return new SerfClient(connection);
   }
 
-  /** All members that the agent remembers, in no order: itself included, and those that left or failed. */
+  /** Returns all members in arbitrary order, including the agent itself and those that left or failed. */
   async members(): Promise<MemberRecord[]> {
     return (await this.#connection.call('members')).Members;
   }
@@ -61,21 +62,22 @@ export class SerfClient {
   }
 
   /**
-   * Exchanges states with the nodes at these addresses (`host`, `host:port`, `[v6]:port`), one after the other.
-   * Resolves with the number of successes. An address that does not answer takes 10 s, which delays all other joins of
-   * the agent.
+   * Syncs state with the nodes at these addresses (`host`, `host:port`, `[v6]:port`) in sequence. Resolves
+   * with the number of successes. An unresponsive address takes 10 s and delays all of the agent's other
+   * joins.
    */
   async join(addresses: readonly string[]): Promise<number> {
     return (await this.#connection.call('join', { Existing: addresses, Replay: false })).Num;
   }
 
-  /** Tells all members that another one is leaving, by the name of its agent. Resolves when it has been gossiped. */
+  /** Broadcasts a leave on behalf of the named agent. Resolves when it has been gossiped. */
   async forceLeave(name: string): Promise<void> {
     await this.#connection.call('force-leave', { Node: name });
   }
 
   /**
-   * Delivers queries for the rest of the connection: to end a stream while an event is delivered can crash the agent.
+   * Streams queries for the lifetime of the connection, because stopping a stream during delivery can crash
+   * the agent.
    */
   async queries(onQuery: (query: QueryEventRecord) => void): Promise<void> {
     await this.#connection.subscribe('stream', { Type: 'query' }, (record) => {
@@ -84,7 +86,7 @@ export class SerfClient {
     });
   }
 
-  /** Delivers the agent's log, beginning with the last 512 lines. Once per connection. */
+  /** Streams the agent's log, starting with the last 512 lines. Call it at most once per connection. */
   async monitor(level: LogLevel, onLine: (line: string) => void): Promise<void> {
     await this.#connection.subscribe('monitor', { LogLevel: level }, (record) => {
       onLine(parseBody(MonitorRecord, 'monitor', record).Log);
@@ -92,7 +94,7 @@ export class SerfClient {
     });
   }
 
-  /** Sends a query, at most 1,024 bytes with its filters; records come until the one of type `done`. */
+  /** Sends a query of at most 1,024 bytes, including filters. The last record has the type `done`. */
   async query(query: QueryBody, onRecord: (record: QueryRecord) => void): Promise<void> {
     await this.#connection.subscribe('query', query, (body) => {
       const record = parseBody(QueryRecord, 'query', body);
@@ -108,7 +110,7 @@ export class SerfClient {
     await this.#connection.call('respond', { ID: id, Payload: payload });
   }
 
-  /** Resolves when the agent has ended the connection, too, or after `limitMs` (default 1,000). */
+  /** Resolves when the agent has closed its side of the connection, or after `limitMs` (default: 1,000). */
   async close(limitMs?: number): Promise<void> {
     await this.#connection.close(limitMs);
   }

@@ -7,9 +7,9 @@ import type { Log } from './log.ts';
 type RawTags = Readonly<Record<string, string>>;
 
 export interface TagReconcilerOptions {
-  /** Sets tags at the agent and deletes others; resolves late, when they have been gossiped. */
+  /** Sets and deletes the agent's tags. Resolves only after they have been gossiped. */
   apply(tags: RawTags, deleted: readonly string[]): Promise<void>;
-  /** Reads the agent's record, which ends in a call of `observe`; never rejects. */
+  /** Reads the agent's record, which results in a call to `observe`. Never rejects. */
   refresh(): Promise<void>;
   log: Log;
 }
@@ -18,15 +18,15 @@ interface Waiter extends Deferred<void> {
   readonly tags: RawTags;
 }
 
-/** Keeps the agent's tags as desired. A restarted agent has forgotten them, and gets them again. */
+/** Keeps the agent's tags in the desired state, and reapplies them after an agent restart. */
 export class TagReconciler {
   readonly #options: TagReconcilerOptions;
   #desired: RawTags | undefined;
-  /** As of the last refresh. */
+  /** The agent's tags as of the last refresh. */
   #current: RawTags | undefined;
-  /** Sent to the agent, and neither seen in its record nor refused yet. */
+  /** Tags that were sent to the agent, but have neither appeared in its record nor been rejected. */
   #pending: RawTags | undefined;
-  /** In the order in which their tags were desired. */
+  /** Ordered by when their tags were set. */
   readonly #waiters: Waiter[] = [];
 
   constructor(options: TagReconcilerOptions) {
@@ -43,7 +43,7 @@ export class TagReconciler {
     return this.settled();
   }
 
-  /** Resolves when the agent has the tags that are desired now, or later ones; at once when none are. */
+  /** Resolves when the agent has the currently desired tags or later ones, or immediately if none are set. */
   settled(): Promise<void> {
     if (this.#desired === undefined || this.#isSettled()) return Promise.resolve();
     const waiter = { tags: this.#desired, ...defer<void>() };
@@ -51,7 +51,7 @@ export class TagReconciler {
     return waiter.promise;
   }
 
-  /** To be called at each refresh with the tags of the agent's own record; undefined when it has none. */
+  /** Call this after every refresh with the agent's own tags, or with undefined if its record is missing. */
   observe(current: RawTags | undefined): void {
     this.#current = current;
     if (isDeepStrictEqual(current, this.#pending)) this.#pending = undefined;
@@ -67,19 +67,19 @@ export class TagReconciler {
   }
 
   #reconcile(): void {
-    // While tags are pending, the agent may still replace what it shows by them.
+    // Wait for pending tags, because they may still replace the current ones.
     if (!this.#current || !this.#desired || this.#pending) return;
     if (this.#isSettled()) {
       for (const waiter of this.#waiters.splice(0)) waiter.resolve();
     } else {
       for (const waiter of this.#takeWaitersFor(this.#current)) waiter.resolve();
-      // A copy, told apart by identity: a restarted agent may get the same tags before the answer of the last one is
-      // handled.
+      // Copy the tags so that attempts differ by identity. A restarted agent may be sent the same tags before
+      // the previous response is handled.
       void this.#apply({ ...this.#desired }, this.#current);
     }
   }
 
-  /** Those who wait for these tags, or for earlier ones. */
+  /** Removes and returns the waiters for these tags and for earlier ones. */
   #takeWaitersFor(tags: RawTags): Waiter[] {
     const last = this.#waiters.findLastIndex((waiter) => isDeepStrictEqual(waiter.tags, tags));
     return this.#waiters.splice(0, last + 1);
@@ -105,7 +105,7 @@ export class TagReconciler {
     }
   }
 
-  /** The agent has new tags after a few ms, and answers only when they have been gossiped. */
+  /** The agent applies tags within a few ms but responds only after gossiping them, so polling is faster. */
   async #pollWhilePending(tags: RawTags): Promise<void> {
     for (let ms = 1; ; ms *= 2) {
       await pause(ms, undefined, { ref: false });

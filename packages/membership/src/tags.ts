@@ -11,8 +11,8 @@ export type BackendState = 'starting' | 'ready' | 'draining';
 export type Check = { by: 'http'; path: string } | { by: 'tcp' };
 
 /**
- * What an app speaks other than HTTP/1 or, by TCP, anything: HTTP/2 without TLS, as gRPC has it, or HTTPS, with any
- * certificate.
+ * App protocols other than HTTP/1 and raw TCP: cleartext HTTP/2, as used by gRPC, and HTTPS without
+ * certificate verification.
  */
 export const APP_PROTOCOLS = ['h2c', 'https'] as const;
 export type AppProtocol = (typeof APP_PROTOCOLS)[number];
@@ -33,20 +33,20 @@ export interface BackendTags {
   /** The node's share of its service's traffic, 1-256. */
   weight: number;
   check: Check;
-  /** The service's routes, each once; `routesOf` has the default. */
+  /** The service's routes, without duplicates. `routesOf` applies the default. */
   claims?: readonly ServiceRoute[];
   protocol?: AppProtocol;
   /** Identifies the version of the app. Nodes without one count as one release. */
   release?: string;
-  /** The service's settings, a line each; the balancers know what there is. */
+  /** The service's settings, one per line. The balancers interpret them. */
   settings?: string;
   /** None of the settings restricts access, so a balancer that ignores them may serve the routes. It is not sent. */
   isUnguarded?: true;
   /** The port of the node's `IdentityServer`; absent where it has none. */
   identityPort?: number;
   /**
-   * The digest of the node's details, in tags that were received: all of its routes and its settings, which have to be
-   * asked for. `Cluster` does that, and its members have them.
+   * The digest of the node's details (all routes and settings), present only in received tags. `Cluster`
+   * fetches the details and merges them into its members.
    */
   details?: string;
 }
@@ -69,12 +69,12 @@ export function routesOf({ claims }: Pick<BackendTags, 'claims'>): readonly Serv
   return claims ?? [{ route: DEFAULT_ROUTE, since: 0 }];
 }
 
-/** Whether this can be a node's role: lower-case letters, digits and `-`, at most 32, a letter first. */
+/** Whether this is a valid role: at most 32 lower-case letters, digits and `-`, starting with a letter. */
 export function isRole(text: string): boolean {
   return ROLE.test(text);
 }
 
-/** Serf's limit (memberlist's MetaMaxSize): the tags of one node, encoded. */
+/** Serf's limit on the encoded size of a node's tags (memberlist's MetaMaxSize). */
 const TAGS_LIMIT_BYTES = 512;
 
 const VERSION = '1';
@@ -90,7 +90,8 @@ const decimal = (least: number, most: number) => {
   );
 };
 
-// Nothing that has a meaning to HAProxy, a shell or a template: no blank, quote, brace, `#`, `$` or backslash.
+// Excludes characters that are special to HAProxy, a shell or a template: whitespace, quotes, braces, `#`,
+// `$` and backslashes.
 const checkPath = v.pipe(
   word(/^\/[A-Za-z0-9/._~%?=&:@,;+-]*$/, 'a path of letters, digits and /._~%?=&:@,;+-'),
   v.check((path) => !path.split(/[/?]/).includes('..'), 'must be a path without ..'),
@@ -110,7 +111,7 @@ const wireBoot = word(/^[0-9a-z]{1,32}$/, 'lower-case letters and digits');
 
 const WirePlain = v.object({ v: wireVersion, role: wireRole, boot: wireBoot });
 
-/** The tags as Serf carries them: the keys are short, as there are 512 bytes. */
+/** The wire format of a backend's tags. The keys are short because of the 512-byte limit. */
 const WireBackend = v.object({
   v: wireVersion,
   role: v.literal(BACKEND),
@@ -131,8 +132,9 @@ const WireBackend = v.object({
 });
 
 /**
- * The tags as Serf carries them: `v role boot`, and for a backend `svc port state w chk rt id app rel more`. `id` is
- * left out where the routes leave no room for it. Throws `TAGS_INVALID` when other nodes would refuse them, `TAGS_TOO_LONG` when they take more than 512 bytes, or their details more than 256 KiB.
+ * Encodes tags for Serf: `v role boot`, plus `svc port state w chk rt id app rel more` for a backend. `id` is
+ * omitted if the routes leave no room for it. Throws `TAGS_INVALID` if other nodes would reject the tags, and
+ * `TAGS_TOO_LONG` if they exceed 512 bytes or the details exceed 256 KiB.
  */
 export function encodeTags(tags: Tags): Record<string, string> {
   const raw = toWire(tags);
@@ -146,8 +148,8 @@ export function encodeTags(tags: Tags): Record<string, string> {
 }
 
 /**
- * The text of what does not fit into a node's tags, or what a node of an earlier release does not know; undefined where
- * the tags have everything. `IdentityServer` hands it over.
+ * Returns the details for `IdentityServer` to serve if the routes and settings do not fit in the tags or are
+ * unknown to earlier versions. Returns undefined if the tags carry everything.
  */
 export function detailsOf(tags: Tags): string | undefined {
   if (!('service' in tags)) return undefined;
@@ -199,7 +201,8 @@ function toWire(tags: Tags): Record<string, string> {
     more: digestOf(details),
   });
   const fits = (some: readonly ServiceRoute[]) => encodedSize(withRoutes(some)) <= TAGS_LIMIT_BYTES;
-  // It makes an earlier balancer reject the node, whereas a request could name the placeholder route's host.
+  // Keep `@internal`, which makes older balancers reject the node. A request could match the placeholder
+  // route.
   if (tags.claims?.some(({ route }) => route === INTERNAL_ROUTE)) return withRoutes(tags.claims);
   // A balancer that does not know settings would let everyone into a guarded service.
   const isHidden = tags.settings !== undefined && !tags.isUnguarded;

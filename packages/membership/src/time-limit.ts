@@ -1,6 +1,11 @@
-/** Ends a connection or request that takes too long. @returns the timer, to be cleared when it is done */
+/**
+ * Destroys a connection or request after a timeout.
+ *
+ * @returns the timer, which the caller must clear on completion
+ */
 export function endAfter(ms: number, connection: { destroy(error: Error): unknown }): NodeJS.Timeout {
   const end = () => connection.destroy(new Error(`no response within ${ms} ms`));
-  // When this process itself was busy, the answer may have arrived: it is read before `setImmediate`.
+  // If the event loop was blocked, the response may have arrived already. `setImmediate` lets it be read
+  // first.
   return setTimeout(() => setImmediate(end), ms);
 }

@@ -8,8 +8,9 @@ import type { MemberRecord } from './wire.ts';
 export type MemberStatus = 'alive' | 'leaving' | 'left' | 'failed';
 
 /**
- * A node as the local agent knows it. `refused` explains why its name or its tags are not accepted: such a member is shown
- * to people, with its name escaped, and never acted on. With `isPending` that only lasts until its details have come.
+ * A node as the local agent knows it. `refused` explains why its name or tags were rejected; such a member is
+ * displayed, with its name escaped, but never acted on. With `isPending`, it is rejected only until its
+ * details arrive.
  */
 export type Member = {
   name: string;
@@ -18,7 +19,7 @@ export type Member = {
   status: MemberStatus;
 } & ({ tags: Tags } | { refused: string; isPending?: true });
 
-/** The members of the cluster by name, the node itself included. */
+/** The members of the cluster, including this node, sorted by name. */
 export interface View {
   members: readonly Member[];
 }
@@ -26,13 +27,13 @@ export interface View {
 const STATUSES: readonly string[] = ['alive', 'leaving', 'left', 'failed'] satisfies MemberStatus[];
 
 /**
- * Turns an agent's records into views. A member whose record has not changed stays the same object, so that a refresh
- * costs little where there are many.
+ * Converts an agent's records to views. An unchanged member keeps its object identity, which makes refreshes
+ * cheap in large clusters.
  */
 export class ViewReader {
   #known: ReadonlyMap<string, { readonly record: MemberRecord; readonly member: Member }> = new Map();
 
-  /** An invalid record becomes a refused member; the others are not affected. */
+  /** An invalid record becomes a rejected member and does not affect the others. */
   read(records: readonly MemberRecord[]): View {
     // Serf gives a name that only appeared in a message the status `none`.
     const members = currentRecords(records.filter(({ Status }) => STATUSES.includes(Status)));
@@ -75,7 +76,7 @@ export function compareNames(a: { name: string }, b: { name: string }): number {
   return a.name < b.name ? -1 : a.name > b.name ? 1 : 0;
 }
 
-/** Whether a member is a balancer that is there. A refused one is not known to be one. */
+/** Whether a member is a live balancer. A rejected member never is, because its role is unknown. */
 export function isLiveBalancer(member: Member): boolean {
   return member.status === 'alive' && 'tags' in member && member.tags.role === 'balancer';
 }

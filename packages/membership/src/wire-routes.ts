@@ -1,14 +1,14 @@
 import { isMixed, parseRoute, type ServiceRoute } from './route.ts';
 
-/** `SINCE:ROUTE`, the time in ms since the epoch to base 36. */
+/** `SINCE:ROUTE`, where SINCE is ms since the epoch in base 36. */
 const ROUTE_SINCE = /^(0|[1-9a-z][0-9a-z]{0,8}):(.+)$/;
 
-/** `SINCE:ROUTE,SINCE:ROUTE`, as nodes exchange the routes of a service. */
+/** Formats a service's routes for the wire: `SINCE:ROUTE,SINCE:ROUTE`. */
 export function formatServiceRoutes(routes: readonly ServiceRoute[]): string {
   return routes.map(({ route, since }) => `${since.toString(36)}:${route}`).join(',');
 }
 
-/** Undefined for a text that no node of this release announces. */
+/** Returns undefined if the text is not valid in this version. */
 export function parseServiceRoutes(text: string): readonly ServiceRoute[] | undefined {
   const parts = text.split(',');
   const serviceRoutes = parts.flatMap((part): ServiceRoute[] => {

@@ -7,13 +7,16 @@ import * as v from 'valibot';
 
 export const IPC_VERSION = 1;
 
-/** The only refusal without the body that the command's response has otherwise. */
+/** The only error response that omits the command's usual body. */
 export const AUTHENTICATION_REQUIRED = 'Authentication required';
 export const INVALID_AUTH_TOKEN = 'Invalid authentication token';
 
 const WholeNumber = v.pipe(v.number(), v.integer());
 
-/** Copied, as the decoder returns views on the socket's chunks. Go's empty slice comes as nil. */
+/**
+ * The bytes are copied because the decoder returns views of the socket's chunks. An empty Go slice arrives as
+ * nil.
+ */
 const Bytes = v.pipe(
   v.nullable(v.instance(Uint8Array)),
   v.transform((bytes) => new Uint8Array(bytes ?? [])),
@@ -59,7 +62,7 @@ export type QueryEventRecord = v.InferOutput<typeof QueryEventRecord>;
 /** One line of the agent's log. */
 export const MonitorRecord = v.object({ Log: v.string() });
 
-/** What comes back to a query: `ack` and `response` name their node, `done` comes at the deadline. */
+/** A query result. `ack` and `response` records identify their sender, and `done` arrives at the deadline. */
 export const QueryRecord = v.object({
   Type: v.picklist(['ack', 'response', 'done']),
   From: v.string(),
@@ -84,23 +87,23 @@ const none = undefined;
 interface Command {
   /** The body of its response, if it has one. */
   reply: v.GenericSchema | undefined;
-  /** When to give up the agent, ms: longer than its own limits, which are for a slow cluster. */
+  /** The timeout in ms. It exceeds the agent's own timeouts, which allow for a slow cluster. */
   limitMs: number;
 }
 
 /**
- * Without `stop`: to end a stream can crash the agent (send on closed channel), so a stream lasts as long as its
- * connection.
+ * `stop` is omitted because stopping a stream can crash the agent (send on closed channel). A stream
+ * therefore lasts as long as its connection.
  */
 export const COMMANDS = {
   handshake: { reply: none, limitMs: 10_000 },
   auth: { reply: none, limitMs: 10_000 },
-  // 10 s for each address that does not answer, one after the other.
+  // Each unresponsive address takes 10 s, and they are tried in sequence.
   join: { reply: JoinReply, limitMs: 120_000 },
-  // Answered when it has been gossiped.
+  // The agent responds once the leave has been gossiped.
   'force-leave': { reply: none, limitMs: 30_000 },
   members: { reply: MembersReply, limitMs: 15_000 },
-  // Answered when the tags have been gossiped, or after 5 s.
+  // The agent responds once the tags have been gossiped, or after 5 s.
   tags: { reply: none, limitMs: 30_000 },
   stream: { reply: none, limitMs: 10_000 },
   monitor: { reply: none, limitMs: 10_000 },
