@@ -7,11 +7,11 @@ import { LINES } from './log.ts';
 import { run } from './program.ts';
 
 /**
- * Sends the lines of each service to a named pipe instead of the container's stdout, and enables the optional services, one of
- * which reads the pipes. To be called before s6-svscan runs.
+ * Redirects each service's output from the container's stdout to a named pipe, and enables the optional
+ * services, one of which reads the pipes. Call this before s6-svscan starts.
  *
- * @param scandir absolute path of the directory that s6-svscan will run on
- * @returns the pipes' paths, by the names of the services
+ * @param scandir absolute path of the scan directory
+ * @returns the path of each pipe, keyed by service name
  * @throws SupervisionError `SCANDIR_NOT_WRITTEN`
  */
 export async function collectLines(scandir: string): Promise<Record<string, string>> {

@@ -14,11 +14,11 @@ export interface ScandirFile {
   readonly mode: number;
 }
 
-/** The files of a scan directory, by their path in it. */
+/** The files of a scan directory, keyed by relative path. */
 export type Scandir = ReadonlyMap<string, ScandirFile>;
 
 /**
- * Writes the scan directory of these services, in the place of a former one.
+ * Writes the scan directory for these services, replacing any existing one.
  *
  * @param dir absolute path
  * @throws SupervisionError `SERVICE_REPEATED`, `STOP_TOO_LONG`, `SCANDIR_NOT_WRITTEN`
@@ -39,10 +39,10 @@ export async function compileScandir(services: readonly Service[], dir: string):
 }
 
 /**
- * What s6-svscan runs on: https://skarnet.org/software/s6/scandir.html, with a directory for each service:
- * https://skarnet.org/software/s6/servicedir.html
+ * Generates a scan directory (https://skarnet.org/software/s6/scandir.html) with one service directory
+ * (https://skarnet.org/software/s6/servicedir.html) per service.
  *
- * s6 writes into these directories, but not into these files. Nothing in them depends on where they are.
+ * s6 writes to the directories but never modifies these files. The result is relocatable.
  *
  * @throws SupervisionError `SERVICE_REPEATED`, `STOP_TOO_LONG`
  */
@@ -85,7 +85,7 @@ function serviceDirectory(service: Service, all: readonly Service[]): Record<str
   };
 }
 
-/** What writes: the service itself, its logger, and what reports its end. */
+/** The scripts that produce output: `run`, its logger, and `finish`, which logs the service's exit. */
 function outputFiles(service: Service, all: readonly Service[]): Record<string, ScandirFile> {
   const { log = 'prefixed' } = service;
   const others = outputBeside(all);
@@ -98,7 +98,7 @@ function outputFiles(service: Service, all: readonly Service[]): Record<string, 
   if (log === 'collector') {
     return { run: run(others === 'stdout' ? 'stdout' : 'both'), finish: finish(toOthers) };
   }
-  // Only where lines are collected does it have a logger.
+  // `json` and `app` services have a logger only when log collection is enabled.
   const own = { run: run(log === 'app' ? 'stdout' : others), finish: finish(toOthers) };
   const reporter = all.find((each) => each.log === 'json')?.name;
   const redirect = log === 'app' && reporter !== undefined ? `redirfd -w 1 ../${reporter}/${LINES} ` : '';
@@ -107,7 +107,10 @@ function outputFiles(service: Service, all: readonly Service[]): Record<string, 
   return { ...own, ...Object.fromEntries(optional) };
 }
 
-/** A directory for what only some containers run, in the scan directory and in that of a service: s6 ignores it. */
+/**
+ * A subdirectory of the scan directory or a service directory. s6 ignores its contents until `collectLines`
+ * moves them into place.
+ */
 export const OPTIONAL = '.optional';
 
 /** Any file descriptor that the service does not use: s6-notifyoncheck closes it for the service. */

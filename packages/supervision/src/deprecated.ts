@@ -1,4 +1,4 @@
-/** The names that an earlier release had. */
+/** Deprecated aliases for names from earlier releases. */
 import type { Backoff } from './service.ts';
 import { type MonitorLog, ServiceMonitor } from './service-monitor.ts';
 

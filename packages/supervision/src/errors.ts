@@ -12,7 +12,7 @@ export const SUPERVISION_ERRORS = {
 
 export type SupervisionErrorCode = keyof typeof SUPERVISION_ERRORS;
 
-/** What went wrong and where (the message), what to do (its last sentence) and why (`cause`). */
+/** The message states the problem, followed by advice on how to fix it. `cause` is the underlying error. */
 export class SupervisionError extends Error {
   override readonly name = 'SupervisionError';
   readonly code: SupervisionErrorCode;

@@ -1,9 +1,9 @@
 /**
- * Scripts of execline (https://skarnet.org/software/execline/) are one command line, in which each program does its part and
- * then runs the next one. There is no shell.
+ * An execline script (https://skarnet.org/software/execline/) is a single command line in which each program
+ * does its work and then execs the next. No shell is involved.
  */
 
-/** Where the runtime has its programs. `/init` puts it first into the PATH of all that it starts. */
+/** The directory of the runtime's executables. `/init` prepends it to the PATH of everything it starts. */
 export const PROGRAMS = '/opt/rollcall/bin';
 
 /** First line of a script without arguments. */

@@ -5,21 +5,21 @@ import { EXIT_KILLED } from './stop-sequence.ts';
 /** How long s6 lets `finish` run. A killed process with much memory or pending I/O can take far longer than s6's 5 s to exit. */
 export const FINISH_TIMEOUT_MS = 60_000;
 
-/** `stop-leftovers` (images/runtime/build) may not signal one of the processes. */
+/** The exit code of `stop-leftovers` (images/runtime/build) when it lacks permission to signal a process. */
 const EXIT_NOT_PERMITTED = 77;
 
 /**
- * The script that s6 runs after each death of the service, with the exit code (256 for a signal), the signal, the service's
- * name and its process group. It stops the processes that the service left behind and logs the death. After too many deaths it
- * exits with 125: then s6 leaves the service down.
+ * The script that s6 runs whenever the service exits. Its arguments are the exit code (256 for a signal), the
+ * signal, the service name and the process group. It stops leftover processes and logs the exit. After too
+ * many deaths it exits with 125, which makes s6 leave the service down.
  *
- * A process that cannot be killed, such as a daemon that was started with sudo, exits only with the container. So the script
- * stops the container, and leaves the restart to the engine.
+ * A process that cannot be killed, such as a daemon started with sudo, exits only with the container. In that
+ * case the script stops the container and leaves the restart to the engine.
  *
- * `data/stop` makes the file `down` before it sends a signal, so such an end is not a death. The file `data/backing-off` tells a
- * service that backs off from one that was taken down by `s6-svc -d`.
+ * `data/stop` creates the `down` file before it sends a signal, so a requested stop does not count as a
+ * death. The `data/backing-off` file distinguishes a service in backoff from one stopped with `s6-svc -d`.
  *
- * @param redirect before a command: leads its stdout to where lines about the service go; empty for the service's own log
+ * @param redirect a command prefix that redirects messages about the service; empty for the service's own log
  */
 export function finishScript(service: Service, redirect: string): string {
   const backoff = backoffOf(service);

@@ -4,7 +4,7 @@ import { PROGRAMS } from './execline.ts';
 
 const execute = promisify(execFile);
 
-/** Runs one of the runtime's programs or scripts, which find each other whatever the PATH of this process is. */
+/** Runs a runtime program or script, with `PROGRAMS` prepended to the PATH so that it finds the others. */
 export function run(program: string, args: readonly string[] = [], options: ExecFileOptions = {}) {
   const PATH = [PROGRAMS, process.env['PATH'] ?? []].flat().join(':');
   return execute(program, args, { ...options, encoding: 'utf8', env: { ...process.env, PATH } });

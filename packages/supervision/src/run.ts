@@ -3,16 +3,16 @@ import type { Output } from './log.ts';
 import type { Command, Service } from './service.ts';
 
 /** A check that hangs must not keep a service from ever being ready. */
-const CHECK_LIMIT_MS = 5000;
+const CHECK_TIMEOUT_MS = 5000;
 
-/** The variable in which the container's own PATH is kept while the runtime's programs are at work. */
+/** The variable that preserves the container's original PATH while the runtime's programs run. */
 const CONTAINER_PATH = '.app.PATH';
 
 /**
- * The script that runs the service. Its process becomes the command's own, so that signals reach it.
+ * The service's `run` script. It execs the command, so signals reach it directly.
  *
- * `in-container` (images/runtime/build) gives the command what the container was started with: environment, PATH included,
- * working directory and nothing open. Only a part of the node itself goes without.
+ * `in-container` (images/runtime/build) restores the container's original environment (including PATH) and
+ * working directory, and closes extra file descriptors. Only `isNodePart` services skip it.
  */
 export function runScript(service: Service, output: Output): string {
   const { name, command, environment = {}, readiness, isNodePart } = service;
@@ -24,7 +24,7 @@ export function runScript(service: Service, output: Output): string {
       ([key, value]) => `export ${key === 'PATH' ? CONTAINER_PATH : key} ${word(value)}`,
     ),
     ...(readiness?.by === 'check'
-      ? [`s6-notifyoncheck -d -n 0 -s 0 -t ${CHECK_LIMIT_MS} -w ${readiness.everyMs}`]
+      ? [`s6-notifyoncheck -d -n 0 -s 0 -t ${CHECK_TIMEOUT_MS} -w ${readiness.everyMs}`]
       : []),
     isNodePart && !('variable' in command) ? words(command) : inContainer(service, command),
   ];

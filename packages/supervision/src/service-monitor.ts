@@ -2,19 +2,21 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ServiceStatus } from './status.ts';
 import type { Supervisor } from './supervisor.ts';
 
-/** What the monitor logs to, such as a logger of pino. */
+/** The logger that the monitor needs. A pino logger satisfies it. */
 export interface MonitorLog {
   info(fields: object, message: string): void;
   error(fields: object, message: string): void;
 }
 
-/** For a change without an event. A check starts a process for each service. */
+/**
+ * Polling catches changes that produced no event. It is infrequent because it spawns a process per service.
+ */
 const POLL_INTERVAL_MS = 600_000;
 const RETRY_MS = 1_000;
-/** A service that keeps dying backs off for up to so many times its first pause. */
+/** The longest backoff, as a multiple of the initial one. */
 const MAX_BACKOFF_FACTOR = 8;
 
-/** The last pause before a restart, ms. */
+/** A service's most recent backoff. All times are in ms. */
 export interface Pause {
   readonly startedAt: number;
   readonly durationMs: number;
@@ -39,14 +41,16 @@ export class ServiceMonitor {
     this.#log = log;
   }
 
-  /** Begins. `onChange` gets the statuses of all services, at first and whenever one changes. */
+  /**
+   * Starts monitoring. `onChange` receives the statuses of all services, initially and after every change.
+   */
   watch(onChange: (statuses: readonly ServiceStatus[]) => void): void {
     this.#onChange = onChange;
     this.#unwatch = this.#supervisor.watch(() => void this.#check());
     void this.#check();
   }
 
-  /** Services that back off stay down until there is another monitor. */
+  /** Stops monitoring. Services in backoff stay down until another monitor starts. */
   close(): void {
     this.#unwatch?.();
     this.#unwatch = undefined;
@@ -66,7 +70,7 @@ export class ServiceMonitor {
     if (this.#unwatch) this.#timer = setTimeout(() => void this.#check(), this.#hasEvent ? 0 : waitMs);
   }
 
-  /** @returns when to check again, in ms */
+  /** @returns the delay until the next check, in ms */
   async #checkOnce(): Promise<number> {
     try {
       const statuses = await this.#supervisor.statuses();
@@ -83,7 +87,7 @@ export class ServiceMonitor {
     }
   }
 
-  /** @returns how long the service still backs off, in ms; infinite where it does not */
+  /** @returns the remaining backoff in ms, or Infinity if the service is not backing off */
   async #restartWhenDue(status: ServiceStatus): Promise<number> {
     if (!status.held) return Number.POSITIVE_INFINITY;
     const { name } = status;
@@ -102,9 +106,10 @@ export class ServiceMonitor {
 }
 
 /**
- * The pause of a service that is backing off: twice as long as the one before if the service ran for less than twice that.
+ * Computes a service's backoff. It doubles if the service ran for less than twice the previous backoff, and
+ * resets otherwise.
  *
- * @param firstMs the duration of a first pause
+ * @param firstMs the initial backoff
  */
 export function pauseOf(
   { since }: Pick<ServiceStatus, 'since'>,
@@ -117,7 +122,7 @@ export function pauseOf(
   return { startedAt: since, durationMs };
 }
 
-/** None, too, when the clock was set back to before the pause. */
+/** Returns 0 if the backoff has elapsed, or if the clock was set back to before it started. */
 export function msLeft({ startedAt, durationMs }: Pause, now: number): number {
   return now < startedAt ? 0 : Math.max(0, startedAt + durationMs - now);
 }

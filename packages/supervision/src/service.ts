@@ -1,17 +1,18 @@
 import { SupervisionError } from './errors.ts';
 
 /**
- * The words of a command, or the environment variable of the container that has a command line when the service starts, which is
- * split as `xargs` does it. Where the variable is unset or blank, the words are those in `file`, each ended by a NUL, or without
- * that file `default`. With no words at all the container ends as badly configured.
+ * An argument list, or an environment variable that holds a command line. The variable is read when the
+ * service starts and is split as by `xargs`. If it is unset or blank, the NUL-terminated arguments in `file`
+ * are used, or `default` if that file does not exist. If the command is empty, the container exits with a
+ * configuration error.
  */
 export type Command =
   | readonly string[]
   | { readonly variable: string; readonly file?: string; readonly default: readonly string[] };
 
 /**
- * When the service is ready: it writes a newline to a file descriptor, or a command that is run every `everyMs` exits with 0.
- * The output of a check is dropped; one that takes longer than 5 s has failed.
+ * How a service signals readiness: it writes a newline to a file descriptor, or a command that runs every
+ * `everyMs` exits with 0. A check's output is discarded, and it times out after 5 s.
  */
 export type Readiness =
   | { readonly by: 'notification'; readonly fd: number }
@@ -20,8 +21,8 @@ export type Readiness =
 export type StopSignal = 'SIGTERM' | 'SIGINT' | 'SIGQUIT' | 'SIGUSR1';
 
 /**
- * ms, or a number of seconds that is read from a variable at the stop, where a unit may follow it: `90s`, `2m`, `1h`.
- * `defaultSeconds` is for any other text.
+ * A timeout in ms, or one in seconds that is read from a variable when the service stops. The variable may
+ * have a unit: `90s`, `2m`, `1h`. `defaultSeconds` applies if it is unset or invalid.
  */
 export type StopLimit =
   | number
@@ -30,16 +31,20 @@ export type StopLimit =
 export interface Stop {
   /** Default SIGTERM. */
   readonly signal?: StopSignal;
-  /** After this time the service's process group is killed, unless it has overtime. Default 3,000 ms. */
+  /**
+   * The stop timeout, after which the process group is killed unless `overtimeMs` is set. Default: 3,000 ms.
+   */
   readonly limitMs?: StopLimit;
   /**
-   * For a service that may use all of its limit for its work: then the next order begins, and the service has this time alongside it
-   * to end, before it is killed.
+   * A grace period for a service whose work may take its entire stop timeout. After that timeout, the
+   * services of the next order begin to stop, and this service has this much longer to exit before it is
+   * killed.
    */
   readonly overtimeMs?: StopLimit;
   /**
-   * Services stop in ascending order, those of the same order together. Default 2, which leaves room for services that have to
-   * stop first. `last`: after all others, while their last lines are still on the way, in the time that the container has left.
+   * Services stop in ascending order, and those with the same order stop in parallel. The default is 2, which
+   * leaves room for services that must stop first. `last` services stop after all others, in the container's
+   * remaining time, while the final log lines are still arriving.
    */
   readonly order?: number | 'last';
 }
@@ -54,7 +59,7 @@ export interface Backoff {
   readonly forSeconds: number;
 }
 
-/** The number in a variable, or where that is unset or empty, the default. Any other text means that there is no port. */
+/** A port read from a variable, with a default if it is unset or empty. An invalid value means no port. */
 export interface Port {
   readonly variable: string;
   readonly default: number;
@@ -62,37 +67,42 @@ export interface Port {
 
 /** A process that s6 keeps running. */
 export interface Service {
-  /** Lower-case letters, digits and `-`, at most 32, a letter first. */
+  /** At most 32 lower-case letters, digits and `-`, starting with a letter. */
   readonly name: string;
   readonly command: Command;
-  /** In addition to the container's own environment. */
+  /** Variables to add to the container's environment. */
   readonly environment?: Readonly<Record<string, string>>;
-  /** Absolute. Default: the container's own working directory. */
+  /** The working directory, as an absolute path. Default: the container's working directory. */
   readonly directory?: string;
   /** Default: a service is ready as soon as it is up. */
   readonly readiness?: Readiness;
   readonly stop?: Stop;
-  /** A service that ends is restarted at once, or 1 s after its start if it ended before. */
+  /** A service that exits is restarted immediately, but no sooner than 1 s after its last start. */
   readonly restart?: {
     readonly backoff?: Backoff;
     /** @deprecated Use `backoff`. */
     readonly hold?: Backoff;
   };
-  /** A user's app gets its port as PORT, unless the container has that variable. */
+  /** Passed to the user's app as PORT, unless the container already sets that variable. */
   readonly port?: Port;
   /**
-   * How the lines of stdout and stderr go to the container's stdout: with `NAME: ` before each (default), or unchanged, for a
-   * service that logs JSON with its name. `mixed` is for one that only logs some lines of JSON, for tools: these stay unchanged. `collector` is the service that reads the lines of all others where they are collected
-   * (see `collectLines`); its own output is the container's.
+   * How the service's stdout and stderr reach the container's log:
    *
-   * `app` is for a user's app: its lines go to stdout unchanged, and those of all other services to stderr.
+   * - `prefixed` (default): each line is prefixed with `NAME: `.
+   * - `json`: lines are unchanged, for a service that logs JSON that includes its name.
+   * - `mixed`: JSON lines, which tools parse, are unchanged; other lines are prefixed.
+   * - `app`: for the user's app. Its lines go to stdout unchanged, and all other services log to stderr.
+   * - `collector`: reads the other services' output (see `collectLines`) and writes directly to the log.
    */
   readonly log?: 'prefixed' | 'mixed' | 'json' | 'app' | 'collector';
-  /** Runs only in a container that collects lines: see `collectLines`. */
+  /** The service runs only when log collection is enabled. See `collectLines`. */
   readonly optional?: boolean;
-  /** Starts only at `Supervisor.begin`. */
+  /** The service stays down until `Supervisor.begin` is called. */
   readonly waits?: boolean;
-  /** A part of the node itself: what the container's environment has for the app's loader or Node does not reach it. */
+  /**
+   * The service belongs to the node itself, so it does not inherit the app's dynamic loader or Node.js
+   * variables.
+   */
   readonly isNodePart?: boolean;
 }
 
@@ -100,7 +110,7 @@ export function backoffOf({ restart }: Service): Backoff | undefined {
   return restart?.backoff ?? restart?.hold;
 }
 
-/** A file in the directory of a service that still waits: s6 knows which services are down, but not why. */
+/** Marks a service that is waiting for `Supervisor.begin`. s6 records that a service is down, but not why. */
 export const WAITS = 'data/waits';
 
 /**
@@ -124,7 +134,7 @@ function* problemsOf(service: Service): Generator<string, undefined> {
   if ('variable' in service.command) {
     if (!variableName.test(service.command.variable)) yield 'command.variable must name a variable';
     const { default: words, file } = service.command;
-    // With a file there need not be another default.
+    // The default may be empty if a file is specified.
     if (!isCommand(words) && (file === undefined || words.length > 0)) yield `command.default ${commandRule}`;
   } else if (!isCommand(service.command)) yield `command ${commandRule}`;
 
@@ -173,7 +183,7 @@ function* limitProblems(field: string, limit: StopLimit | undefined): Generator<
   } else if (limit) {
     if (!variableName.test(limit.secondsVariable)) yield `${field}.secondsVariable must name a variable`;
     if (!isWhole(limit.defaultSeconds, 0)) yield `${field}.defaultSeconds must be a non-negative integer`;
-    // For s6, 0 is no limit.
+    // s6 treats 0 as no timeout.
     if (!isWhole(limit.extraMs, 1, 999)) yield `${field}.extraMs must be an integer from 1 to 999`;
   }
 }

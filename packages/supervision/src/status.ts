@@ -2,29 +2,29 @@
 export interface ServiceStatus {
   readonly name: string;
   readonly up: boolean;
-  /** It is up, and has reported that it is ready if it has a readiness. */
+  /** The service is up and, if it defines `readiness`, has become ready. */
   readonly ready: boolean;
   /** It died too often and is backing off: see `Backoff`. */
   readonly held: boolean;
   /** When it last came up or went down, ms since the epoch. */
   readonly since: number;
   readonly pid?: number;
-  /** How it last ended, while it is down. */
+  /** How the service last exited. Present only while it is down. */
   readonly ended?: { readonly exitCode: number } | { readonly signal: string };
 }
 
 /** The fields that `parseStatus` reads, for `s6-svstat -o`. */
 export const STATUS_FIELDS = 'up,ready,wantedup,normallyup,pid,exitcode,signal,updownsince';
 
-/** What only the service directory shows. */
+/** State that comes from the service directory because s6-svstat does not report it. */
 export interface DirectoryFacts {
-  /** It has a readiness. */
+  /** The service defines `readiness`. */
   readonly notifies: boolean;
-  /** It began to back off at its last death. */
+  /** The service's last exit triggered a backoff. */
   readonly backsOff: boolean;
 }
 
-/** Reads a line of s6-svstat. */
+/** Parses a line of s6-svstat output. */
 export function parseStatus(name: string, line: string, facts: DirectoryFacts): ServiceStatus {
   const [up, ready, wantedUp, normallyUp, pid, exitCode, signal, since] = line.trim().split(' ');
   return {
@@ -45,5 +45,5 @@ function msOfTai64n(label: string): number {
   return Number(seconds * 1000n) + Math.floor(Number(`0x${label.slice(17, 25)}`) / 1e6);
 }
 
-/** TAI is ahead of UTC by so much since 2017, the last leap second. */
+/** The offset of TAI from UTC since the last leap second (2017). */
 const TAI_AHEAD_S = 37n;

@@ -5,13 +5,18 @@ import { stopOrders, stopStep } from './stop-time.ts';
 /** EX_SOFTWARE of sysexits.h: something had to be killed. */
 export const EXIT_KILLED = 70;
 
-/** For the last log lines, in s: a process that has left its service's group may keep a log open, and the engine may read late. */
+/**
+ * How long to wait for the final log lines. A process that left its service's process group may hold a log
+ * pipe open, and the engine may be slow to read.
+ */
 const LAST_LINES_SECONDS = '0.5';
 
 /**
- * The scripts that stop one service, by their paths; run in its service directory, one after the other. The last one exits with 1
- * when the service had to be killed, with its process group. `-D` makes the file `down`, by which `finish` knows that this is not
- * a death, and `stop` that the service was asked to end before: many take a second signal for a wish to end at once.
+ * The scripts that stop one service, keyed by path. They run in sequence in its service directory. The last
+ * one exits with 1 if it had to kill the service's process group.
+ *
+ * `-D` creates the `down` file. `finish` uses it to recognize a requested stop, and `stop` uses it to avoid
+ * sending a second signal, on which many programs exit immediately.
  */
 export function stopScripts(service: Service): Record<string, string> {
   const { name, stop, waits } = service;
@@ -20,22 +25,22 @@ export function stopScripts(service: Service): Record<string, string> {
 ifelse -n { s6-svok . } { exit 0 }
 ${limitLines(stopStep(service).limit)}
 ${waits ? NEVER_START : ''}foreground { if -n { eltest -e down } s6-svc -D . }
-${END_WHEN_DOWN}`;
+${EXIT_IF_DOWN}`;
   if (stop?.overtimeMs === undefined)
     return { 'data/stop': `${asking}${killLines(name, 'being asked to stop')}` };
   const overtime = `${SCRIPT}
 # Waits for the service ${name} after its limit.
 ifelse -n { s6-svok . } { exit 0 }
-${END_WHEN_STARTED}${limitLines(stop.overtimeMs)}
-${END_WHEN_DOWN}${END_WHEN_STARTED}${killLines(name, 'overtime')}`;
+${EXIT_IF_STARTED}${limitLines(stop.overtimeMs)}
+${EXIT_IF_DOWN}${EXIT_IF_STARTED}${killLines(name, 'overtime')}`;
   return { 'data/stop': `${asking}exit 0\n`, 'data/overtime': overtime };
 }
 
-const END_WHEN_DOWN = `ifelse { redirfd -w 2 /dev/null s6-svwait -D -t \${limit} . } { exit 0 }
+const EXIT_IF_DOWN = `ifelse { redirfd -w 2 /dev/null s6-svwait -D -t \${limit} . } { exit 0 }
 `;
 
-/** Someone has started it again meanwhile. */
-const END_WHEN_STARTED = `ifelse -n { eltest -e down } { exit 0 }
+/** Exits if the service has been started again in the meantime. */
+const EXIT_IF_STARTED = `ifelse -n { eltest -e down } { exit 0 }
 `;
 
 function killLines(name: string, since: string): string {
@@ -46,7 +51,10 @@ exit 1
 `;
 }
 
-/** For a service that still waits. Its file `down` may be a link, to a file that s6 cannot write. */
+/**
+ * Cancels the start of a waiting service. Its `down` file is removed because it may be a symlink to a file
+ * that s6 cannot write.
+ */
 const NEVER_START = `foreground { if { eltest -e ${WAITS} } rm -f ${WAITS} down }
 `;
 
@@ -56,7 +64,9 @@ function limitLines(limit: StopLimit): string {
   return `backtick -E limit { ${PROGRAMS}/busybox awk ${word(limitProgram(limit))} }`;
 }
 
-/** Prints the limit in ms. The text of the variable is as the user wrote it, such as `2m` or `"30"`. */
+/**
+ * An awk program that prints the timeout in ms. The variable holds raw user input, such as `2m` or `"30"`.
+ */
 export function limitProgram({
   secondsVariable,
   defaultSeconds,
@@ -84,8 +94,8 @@ export function containerScripts(services: readonly Service[]): Record<string, s
 }
 
 /**
- * Stops the container. s6-svscan ends when all services and then their loggers have ended; a logger ends when no process has
- * its pipe open any more.
+ * Stops the container. s6-svscan exits once all services and then their loggers have exited. A logger exits
+ * once no process holds its pipe open.
  */
 function stopContainerScript(services: readonly Service[]): string {
   const stops = stopOrders(services).map((together) => {
@@ -114,7 +124,10 @@ ${forLast} data/stop
 `;
 }
 
-/** What s6-svscan runs at its end: the container's exit code is the first one that was written, else 0. */
+/**
+ * s6-svscan runs this when it exits. The container's exit code is the first one written, or 0 if there is
+ * none.
+ */
 const finishScript = `${SCRIPT}
 ifelse -n { eltest -e .s6-svscan/exit-code } { exit 0 }
 redirfd -r 0 .s6-svscan/exit-code
@@ -123,8 +136,8 @@ exit \${code}
 `;
 
 /**
- * Stops the container with an exit code; to be run in the scan directory. It runs in a session of its own, as the caller may be
- * a service, whose process group ends with it.
+ * Stops the container with an exit code. Run it in the scan directory. It calls setsid because the caller may
+ * be a service, whose process group is killed when it stops.
  */
 const failScript = `#!${PROGRAMS}/execlineb -S1
 # fail CODE

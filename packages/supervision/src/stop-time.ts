@@ -2,19 +2,19 @@ import { SupervisionError } from './errors.ts';
 import type { Service, StopLimit } from './service.ts';
 
 const DEFAULT_STOP_ORDER = 2;
-const DEFAULT_STOP_LIMIT_MS = 3000;
+const DEFAULT_STOP_TIMEOUT_MS = 3000;
 
-/** `docker stop` gives 10 s by default; half a second is for s6 itself and the last log lines. */
+/** The default `docker stop` timeout of 10 s, minus half a second for s6 itself and the final log lines. */
 const MAX_TOTAL_MS = 9500;
 
-/** A wait for the end of a service, by one of its scripts in `data`. */
+/** A step that waits for a service to exit, using one of the scripts in its `data` directory. */
 export interface StopStep {
   readonly name: string;
   readonly script: 'stop' | 'overtime';
   readonly limit: StopLimit;
 }
 
-/** The groups of steps that run together, in their order, without services that are `last`. */
+/** Returns the ordered groups of steps that run in parallel, excluding `last` services. */
 export function stopOrders(services: readonly Service[]): StopStep[][] {
   const orderOf = ({ stop }: Service) => stop?.order ?? DEFAULT_STOP_ORDER;
   const orders = [...new Set(services.map(orderOf))]
@@ -30,7 +30,7 @@ export function stopOrders(services: readonly Service[]): StopStep[][] {
 }
 
 export function stopStep({ name, stop }: Service): StopStep {
-  return { name, script: 'stop', limit: stop?.limitMs ?? DEFAULT_STOP_LIMIT_MS };
+  return { name, script: 'stop', limit: stop?.limitMs ?? DEFAULT_STOP_TIMEOUT_MS };
 }
 
 function overtimeSteps({ name, stop }: Service): StopStep[] {
@@ -38,8 +38,8 @@ function overtimeSteps({ name, stop }: Service): StopStep[] {
 }
 
 /**
- * Checks that services stop within the default time of `docker stop`. A limit from a variable counts with its default: a user
- * who sets the variable also gives the container more time.
+ * Checks that the services stop within the default timeout of `docker stop`. Timeouts read from variables
+ * count at their defaults, because a user who raises one also raises the container's stop timeout.
  *
  * @throws SupervisionError `STOP_TOO_LONG`
  */

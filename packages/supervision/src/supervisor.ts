@@ -25,20 +25,22 @@ export interface WaitOptions {
   readonly signal?: AbortSignal;
 }
 
-/** For an event that is missed. */
+/** Polling catches missed events. */
 const POLL_INTERVAL_MS = 10_000;
-/** After listening to s6 has failed. */
+/** The delay before retrying after the s6 event listener fails. */
 const RETRY_MS = 2_000;
-/** Other events follow soon: one callback is for all of them. */
+/** Events arrive in bursts. This delay coalesces the rest of a burst into one callback. */
 const AFTER_EVENT_MS = 50;
-/** There are many events while all services start, and the CPU is busy. */
+/** The initial delay, which skips the many events at startup, when the CPU is busy. */
 const WHILE_STARTING_MS = 500;
 
-/** Made in the scan directory when the container begins to stop. */
+/** This file is created in the scan directory when the container begins to stop. */
 const STOPPING = '.s6-svscan/stopping';
 
-/** s6-svscan needs some ms to begin with a service; it may not run at all. */
-const SUPERVISED_LIMIT_MS = 10_000;
+/**
+ * s6-svscan takes a few ms to start supervising a service. The timeout applies if it is not running at all.
+ */
+const SUPERVISED_TIMEOUT_MS = 10_000;
 
 /**
  * Controls the services of a scan directory that s6-svscan runs. All state is s6's own, so there may be any number of these
@@ -55,7 +57,7 @@ export class Supervisor {
     this.#scandir = scandir;
   }
 
-  /** Starts the services that wait. Another call does nothing. */
+  /** Starts the services that have `waits` set. Idempotent. */
   async begin(): Promise<void> {
     try {
       const dirs = serviceNames(await readdir(this.#scandir)).map((name) => join(this.#scandir, name));
@@ -65,12 +67,12 @@ export class Supervisor {
     }
   }
 
-  /** Begins to stop the container, which exits with this code unless it has one already. */
+  /** Initiates the container's shutdown with this exit code, unless one has already been recorded. */
   async fail(exitCode: number): Promise<void> {
     await this.#run(join(this.#scandir, '.s6-svscan/fail'), [String(exitCode)]);
   }
 
-  /** Starts a service that is down or backing off, and forgets its deaths. */
+  /** Starts a service that is down or backing off, and clears its death tally. */
   async up(name: string): Promise<void> {
     const dir = this.#dir(name);
     await this.#run('s6-svdt-clear', [dir]);
@@ -91,7 +93,10 @@ export class Supervisor {
     }
   }
 
-  /** Asks a service to end, once, and waits for that, however long it takes. It stays down until `up`. */
+  /**
+   * Sends the stop signal at most once, and waits without a timeout for the service to exit. It stays down
+   * until `up`.
+   */
   async finish(name: string, signal: AbortSignal): Promise<void> {
     const dir = this.#dir(name);
     if (!existsSync(join(dir, 'down'))) await this.#run('s6-svc', ['-D', dir]);
@@ -100,7 +105,7 @@ export class Supervisor {
     });
   }
 
-  /** Begins to restart a service. */
+  /** Restarts a service without waiting for it to come up. */
   async restart(name: string): Promise<void> {
     await this.#run('s6-svc', ['-ru', this.#dir(name)]);
   }
@@ -119,7 +124,7 @@ export class Supervisor {
     });
   }
 
-  /** The status of each service, by name. */
+  /** Returns the status of every service, sorted by name. */
   async statuses(): Promise<ServiceStatus[]> {
     const names = serviceNames(await readdir(this.#scandir));
     return await Promise.all(names.map((name) => this.status(name)));
@@ -151,7 +156,7 @@ export class Supervisor {
     }
   }
 
-  /** The first pause of a service that backs off, in seconds; undefined for one that never does. */
+  /** Returns the service's initial backoff in seconds, or undefined if it has none configured. */
   async backoffSeconds(name: string): Promise<number | undefined> {
     const file = join(this.#dir(name), 'data/backoff-seconds');
     return existsSync(file) ? Number(await readFile(file, 'utf8')) : undefined;
@@ -163,9 +168,9 @@ export class Supervisor {
   }
 
   /**
-   * Calls `onChange` soon after the status of a service has changed.
+   * Calls `onChange` shortly after the status of a service changes.
    *
-   * @returns a function that ends this
+   * @returns a function that stops watching
    */
   watch(onChange: () => void): () => void {
     const dirs = serviceNames(readdirSync(this.#scandir)).map((name) => join(this.#scandir, name));
@@ -191,14 +196,14 @@ export class Supervisor {
     if (!existsSync(waits)) return;
     await this.#untilSupervised(dir);
     command(dir, 'U');
-    // A stop of the container may have found it down.
+    // A concurrent container shutdown may have skipped the service because it was still down.
     if (existsSync(join(this.#scandir, STOPPING))) command(dir, 'D');
     await rm(waits, { force: true });
   }
 
   /** s6-svscan may have started only just now. */
   async #untilSupervised(dir: string): Promise<void> {
-    const giveUpAt = performance.now() + SUPERVISED_LIMIT_MS;
+    const giveUpAt = performance.now() + SUPERVISED_TIMEOUT_MS;
     while (!existsSync(join(dir, 'supervise/status')) && performance.now() < giveUpAt) await pause(10);
   }
 
@@ -218,8 +223,9 @@ export class Supervisor {
 }
 
 /**
- * Listens to s6's events of these services until the signal aborts, by a process that waits for the next one. inotify is no
- * choice: a host allows 128 watches for each user by default (`max_user_instances`), that is, for all containers together.
+ * Follows the s6 events of these services until the signal aborts, using a child process that waits for the
+ * next event. inotify is not an option: by default, a host allows 128 instances per user
+ * (`max_user_instances`), shared by all containers.
  */
 async function followEvents(
   dirs: readonly string[],
@@ -227,7 +233,7 @@ async function followEvents(
   signal: AbortSignal,
 ): Promise<void> {
   const anyEvent = dirs.map((dir) => `${word(join(dir, 'event'))} .`).join(' ');
-  // It prints a line as soon as it listens: what happened before has no event.
+  // `echo` runs once the listener is subscribed, which triggers a check for changes made before that.
   const listen = `s6-ftrig-listen -o { ${anyEvent} } echo`;
   let waitMs = WHILE_STARTING_MS;
   while (!signal.aborted) {
@@ -245,7 +251,7 @@ async function followEvents(
   }
 }
 
-/** As `s6-svc -U` and `-D` do it, without a process of its own: an app waits for this. */
+/** Equivalent to `s6-svc -U` or `-D`, but avoids spawning a process, which would delay the app's start. */
 function command(dir: string, letter: 'U' | 'D'): void {
   const control = openSync(join(dir, 'supervise/control'), constants.O_WRONLY | constants.O_NONBLOCK);
   writeSync(control, letter);
@@ -256,7 +262,10 @@ function serviceNames(entries: readonly string[]): string[] {
   return entries.filter((entry) => !entry.startsWith('.')).sort();
 }
 
-/** Another text for another state of the files. Synchronous, as a thread would take many times as long. */
+/**
+ * Returns a fingerprint that changes with the files. It is synchronous because the thread pool is many times
+ * slower.
+ */
 function versionsOf(files: readonly string[]): string {
   return files
     .map((file) => statSync(file, { throwIfNoEntry: false }))
