@@ -7,23 +7,31 @@ export function wordsOf(line: string, environment: Environment): string[] {
     /#.*|(?:\\x[0-9a-fA-F]{2}|\\.|'[^']*'|"(?:\\.|[^"\\])*"|[^\s#'"\\])+/g,
   )) {
     if (text.startsWith('#')) break;
-    words.push(
-      text.replace(/\\x([0-9a-fA-F]{2})|\\(.)|'([^']*)'|"((?:\\.|[^"\\])*)"/g, unquoted(environment)),
-    );
+    words.push(unquote(text, environment));
   }
   return words;
 }
 
-function unquoted(environment: Environment) {
-  return (_: string, byte?: string, escaped?: string, single?: string, double?: string): string => {
-    if (byte !== undefined) return String.fromCharCode(Number.parseInt(byte, 16));
-    if (escaped !== undefined) return escaped;
-    if (single !== undefined) return single;
-    return (double ?? '')
-      .replace(
-        /(?<!\\)\$(?:\{(\w+)(?:-([^}]*))?\}|(\w+))/g,
-        (__, braced, fallback = '', bare) => environment[braced ?? bare] ?? fallback,
-      )
-      .replace(/\\(.)/g, '$1');
-  };
+function unquote(word: string, environment: Environment): string {
+  return word.replace(
+    /((?:\\x[0-9a-fA-F]{2})+|\\.)|'([^']*)'|"((?:\\.|[^"\\])*)"/g,
+    (_, escaped?: string, single?: string, double = '') =>
+      escaped ? decodeEscape(escaped) : (single ?? expand(double, environment)),
+  );
+}
+
+/** Escapes and variables are replaced in one pass, so that neither applies to the result of the other. */
+function expand(quoted: string, environment: Environment): string {
+  return quoted.replace(
+    /((?:\\x[0-9a-fA-F]{2})+|\\.)|\$(?:\{(\w+)(?:-([^}]*))?\}|(\w+))/g,
+    (_, escaped, braced, fallback = '', bare) =>
+      escaped ? decodeEscape(escaped) : (environment[braced ?? bare] ?? fallback),
+  );
+}
+
+/** Consecutive `\xNN` escapes are decoded together, because a UTF-8 character can have several bytes. */
+function decodeEscape(escaped: string): string {
+  return escaped.length === 2
+    ? escaped.slice(1)
+    : Buffer.from(escaped.replaceAll('\\x', ''), 'hex').toString();
 }
