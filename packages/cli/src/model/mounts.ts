@@ -46,7 +46,7 @@ export function distinctVolumes(containers: readonly { readonly mounts: readonly
 }
 
 export function isReadOnlyVolume(volume: string): boolean {
-  return /[:,]ro(,|$)/.test(volume.slice(volume.lastIndexOf(':')));
+  return /:([^:/]*,)?ro(,[^:/]*)?$/.test(volume);
 }
 
 /** Returns the volume name or the host path of a volume in `docker run` syntax; undefined for an anonymous one. */
