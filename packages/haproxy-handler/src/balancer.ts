@@ -31,18 +31,17 @@ import type { NodeFiles } from './servers/node-files.ts';
 import { type BalancerStatus, serverStatuses, serviceStatuses } from './status.ts';
 import type { BalancerConfig } from './variables.ts';
 
-/** The poll interval. */
 const POLL_INTERVAL_MS = 2_000;
-/** After a failure. */
+/** The delay before a failed reconciliation is retried. */
 const RETRY_MS = 200;
-/** While a new server's first request is expected, or the balancer prepares for its first clients ... */
+/** The shortest poll interval while a new server awaits its first request, or until held ports are served. */
 const FIRST_REQUEST_POLL_MS = 100;
-/** ... but with many servers a reconciliation takes long: the pause is this many times as long as the last one. */
+/** Reconciling many servers is slow, so that interval is at least this multiple of the last run's duration. */
 const PAUSE_PER_DURATION = 4;
 /** Changes within this time are written to the files together. HAProxy itself has them already. */
 const WRITE_AFTER_MS = 250;
-/** How long HAProxy's start waits for the first members. An agent has tried to join long before. */
-const MEMBERS_LIMIT_MS = 10_000;
+/** How long HAProxy's start waits for the member list. The Serf agent attempts to join well within this time. */
+const MEMBERS_TIMEOUT_MS = 10_000;
 
 export interface BalancerOptions {
   readonly context: Pick<
@@ -52,7 +51,7 @@ export interface BalancerOptions {
   readonly haproxy: LoadBalancer;
   /** Held while HAProxy reloads. */
   readonly lock: Lock;
-  /** The constructor passes them what they need from the balancer. */
+  /** These two are factories because they need callbacks into the balancer. */
   readonly connections: (onChange: NodeConnectionsOptions['onChange']) => NodeConnections;
   readonly reconciler: (own: Pick<ReconcilerOptions, 'nodes' | 'onEvent'>) => Reconciler;
   readonly configuration: ConfigurationUpdater;
@@ -60,12 +59,12 @@ export interface BalancerOptions {
   readonly history: EventHistory;
   readonly maintenance: Pick<Maintenance, 'services' | 'follow' | 'update'>;
   readonly responses: Pick<NodeResponseCounter, 'follow'>;
-  /** Undefined where it is off. */
+  /** Undefined if HTTPS is disabled or failed to start. */
   readonly https?: Https | undefined;
   /** Undefined without port holders. */
   readonly gate?: Gate | undefined;
   readonly awayServicesPath: string;
-  /** The directory where `forget-service` asks. */
+  /** The directory in which `forget-service` creates its request files. */
   readonly removedServicesPath: string;
   /** Why HAProxy cannot start here, whatever its configuration. */
   readonly startProblem: string | undefined;
@@ -73,7 +72,7 @@ export interface BalancerOptions {
   readonly idleClientsMs?: number;
 }
 
-/** The running role: decides when to reconcile and when to write the files, and answers nodes that drain. */
+/** The running role: decides when to reconcile and when to write the files, and answers drain queries. */
 export class Balancer implements RunningRole {
   readonly #options: BalancerOptions;
   readonly #connections: NodeConnections;
@@ -86,9 +85,9 @@ export class Balancer implements RunningRole {
   readonly #membersDeadline: number;
   #nextPoll: NodeJS.Timeout | undefined;
   #nextWrite: NodeJS.Timeout | undefined;
-  /** A change has to be applied before HAProxy is read. */
+  /** Whether a change must be applied before HAProxy's state is read. */
   #isUrgent = false;
-  /** Undefined until files may be written. */
+  /** The latest state that was scheduled for writing; undefined until the first write is allowed. */
   #written: BalancerState | undefined;
   #lastStatus = '';
 
@@ -99,7 +98,8 @@ export class Balancer implements RunningRole {
       nodes: this.#connections,
       onEvent: (event) => options.history.record(event),
     });
-    this.#membersDeadline = this.#reconciler.state.registered.length > 0 ? 0 : steadyNow() + MEMBERS_LIMIT_MS;
+    this.#membersDeadline =
+      this.#reconciler.state.registered.length > 0 ? 0 : steadyNow() + MEMBERS_TIMEOUT_MS;
     this.#idleWatch = new IdleWatch(() => options.haproxy.read());
     this.#files = new BalancerFiles({ ...options, log: options.context.log });
     const { queries } = options.context;
@@ -164,7 +164,7 @@ export class Balancer implements RunningRole {
       servers: serverStatuses(state),
       services: serviceStatuses(state, maintenance.services, configuration.appliesSettings),
       refused: state.refused,
-      refusedClaims: state.routing.refused.map(({ nodes: _, ...refusal }) => refusal),
+      refusedClaims: state.routing.refused.map(({ nodes: _, ...rejection }) => rejection),
       heartbeats: this.#connections.watched,
       ...(gate && { acceptsHeldPorts: configuration.acceptsHeldPorts }),
       reloads: configuration.file.reloads,
@@ -208,7 +208,7 @@ export class Balancer implements RunningRole {
     return this.#reconciliations.run();
   }
 
-  /** Applies a change before HAProxy is read, which takes longer the more servers there are. */
+  /** Applies changes before reading HAProxy's state, because reading is slow with many servers. */
   #reconcileNow(): Promise<BalancerState> {
     this.#isUrgent = true;
     return this.reconcile();
@@ -264,7 +264,7 @@ export class Balancer implements RunningRole {
   }
 
   #refresh(): void {
-    // HAProxy's master logs an alert for a command to a process that has just ended.
+    // HAProxy's master logs an alert if a command targets a worker that has just exited.
     if (this.#isStopping) return;
     void this.reconcile().then(() => this.#write());
   }
@@ -317,8 +317,8 @@ export class Balancer implements RunningRole {
   }
 
   /**
-   * The node's server stands for another instance. One that is not registered any more may still have requests in
-   * flight.
+   * Whether the node's server belongs to another instance. False for a node that is no longer registered,
+   * because it may still have requests in flight.
    */
   #isOtherInstance(node: string, boot: string): boolean {
     const { registered } = this.#reconciler.state;
@@ -326,8 +326,8 @@ export class Balancer implements RunningRole {
   }
 
   /**
-   * HAProxy starts with the first files. These wait until the members are known, by the cluster or by an earlier handler's
-   * files: it would answer 503 for their services.
+   * The first write lets HAProxy start, so it waits until the members are known from the cluster or from a
+   * previous handler's files. Otherwise HAProxy would respond with 503 for their services.
    */
   #writeSoon(state: BalancerState, knowsMembers: boolean): void {
     const before = this.#written;
@@ -338,7 +338,6 @@ export class Balancer implements RunningRole {
       this.#nextWrite ??= setTimeout(() => void this.#write(), WRITE_AFTER_MS);
   }
 
-  /** Brings the files up to date. */
   async #write(): Promise<void> {
     clearTimeout(this.#nextWrite);
     this.#nextWrite = undefined;
@@ -351,7 +350,7 @@ export class Balancer implements RunningRole {
     const before = outcome();
     await this.#files.write(this.#reconciler);
     this.#reportStatus();
-    // A new process may lack the latest changes, and a new service waits for its routes.
+    // After a reload, the new worker may lack the latest changes, and a new service still needs its routes.
     if (outcome() !== before) void this.reconcile();
   }
 
@@ -361,7 +360,7 @@ export class Balancer implements RunningRole {
     const status = JSON.stringify([this.status(), problem, this.#files.problem]);
     if (status === this.#lastStatus) return;
     this.#lastStatus = status;
-    // A refused template is not the node's problem while the last known good one works.
+    // A rejected template does not make the node unhealthy while the last known good one works.
     const haproxyProblem =
       problem && !this.#isStopping ? (startProblem ?? configuration.problem ?? problem) : undefined;
     const isClosed = gate && !configuration.acceptsHeldPorts && !this.#isStopping;

@@ -1,4 +1,4 @@
-/** What earlier releases offer by other names. */
+/** Aliases for the names that earlier versions exported. */
 import type { ServiceRoute } from '@rollcall/membership';
 import { backendAndPortsOf } from './haproxy/backends-and-ports.ts';
 import type { HistoryEntry } from './history/event-history.ts';

@@ -20,7 +20,7 @@ export type BalancerErrorCode = keyof typeof BALANCER_ERRORS;
 /** The message explains what went wrong, where, and what to do; `cause` explains why. */
 export class BalancerError extends Error {
   readonly code: BalancerErrorCode;
-  /** The message without what to do. */
+  /** The message without the advice. */
   readonly what: string;
 
   constructor(code: BalancerErrorCode, what: string, options?: ErrorOptions) {

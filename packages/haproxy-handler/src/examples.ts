@@ -69,7 +69,7 @@ export const balancerMember: Member = {
   tags: { role: 'balancer', boot: 'b1' },
 };
 
-/** The balancer itself is always among them. */
+/** The view always includes the balancer itself. */
 export const viewOf = (...members: Member[]): View => ({ members: [balancerMember, ...members] });
 
 /** Servers in the form of `HaproxyState`. */

@@ -29,7 +29,7 @@ export class BalancerFiles {
     return this.#problem;
   }
 
-  /** Updates all files. When one cannot be written, the others still are. */
+  /** Updates all files. A failed write does not prevent the others. */
   async write(reconciler: Reconciler): Promise<void> {
     const { configuration, nodeFiles, awayServicesPath, history, log } = this.#options;
     const { registered, away, refusedSteps } = reconciler.state;
@@ -42,7 +42,7 @@ export class BalancerFiles {
         : undefined,
     ];
     const error = errors.find((each) => each !== undefined);
-    // The reconciliation reports that HAProxy does not answer. The next update writes the file.
+    // Reconciliation already reports an unreachable HAProxy, and the next update writes the file.
     const problem = isBalancerError(error, 'HAPROXY_UNREACHABLE') ? undefined : error?.message;
     if (problem !== undefined && problem !== this.#problem)
       log.error({ err: error }, 'cannot update the state files');
@@ -50,11 +50,11 @@ export class BalancerFiles {
   }
 }
 
-/** Whether both lead to the same files. */
+/** Whether two states produce the same files. */
 export function areSameForFiles(one: BalancerState, other: BalancerState): boolean {
   return (
     one.desired.length === other.desired.length &&
-    // Most are the same object.
+    // This is fast, because unchanged servers are identical objects.
     one.desired.every((server, index) => isDeepStrictEqual(server, other.desired[index])) &&
     one.away === other.away &&
     areSameRoutes(one.routing.routeMap, other.routing.routeMap)

@@ -55,7 +55,7 @@ export type { RefusedNode } from './servers/candidates.ts';
 export type { BalancerStatus, ServerStatus, ServiceStatus } from './status.ts';
 export { variables } from './variables.ts';
 
-/** Each reload leaves a process behind that finishes its connections. */
+/** Limits the reload rate, because each reload leaves an old worker running until its connections close. */
 const MIN_RELOAD_INTERVAL_MS = 1_000;
 
 /** The role of a balancer: HAProxy's servers and routes follow the members of the cluster. */
@@ -79,7 +79,7 @@ async function start(context: Context<BalancerConfig>): Promise<Balancer> {
   const startProblem = await openFilesProblem();
   if (startProblem) log.error({ err: startProblem }, 'HAProxy cannot start');
   const gate = await prepareGate(context);
-  // A handler that is stopped alone stops HAProxy, too.
+  // If only the previous handler was stopped, it also stopped HAProxy.
   if (!context.before?.isDraining) await context.services.up('haproxy');
   const nodeFiles = new NodeFiles(paths.NODES, log);
   const registered = await nodeFiles.load();
@@ -216,7 +216,7 @@ async function prepareGate({ config, log }: Context<BalancerConfig>): Promise<Ga
   });
 }
 
-/** Undefined where it is off, or cannot be had: plain HTTP does not depend on it. */
+/** Returns undefined if HTTPS is disabled or fails to start. Plain HTTP works either way. */
 async function startHttps(
   { config, log, node, view }: Context<BalancerConfig>,
   haproxy: Haproxy,
@@ -224,7 +224,7 @@ async function startHttps(
 ): Promise<Https | undefined> {
   if (config.https === 'off') return undefined;
   try {
-    // Only loaded where it is used.
+    // Imported lazily, so that a balancer without HTTPS never loads it.
     const { Https } = await import('./https/https.ts');
     return await Https.start({ config, self: node.name, haproxy, lock, view, log });
   } catch (error) {

@@ -1,4 +1,4 @@
-/** Runs tasks one after the other, in the order in which they came. */
+/** A mutex that runs tasks in FIFO order. */
 export class Lock {
   #last: Promise<unknown> = Promise.resolve();
 

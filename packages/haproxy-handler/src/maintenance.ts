@@ -8,8 +8,8 @@ const Entries = v.record(v.string(), v.object({ isOn: v.boolean(), at: v.number(
 type Entries = v.InferOutput<typeof Entries>;
 
 /**
- * Balancers tell each other which services are in maintenance, or were until lately: `shop+TIME,blog-TIME`, in ms since the
- * epoch to base 36.
+ * Balancers exchange the latest maintenance changes as `shop+TIME,blog-TIME`. `+` means on, `-` means off,
+ * and TIME is ms since the epoch in base 36.
  */
 const maintenanceQuery = defineQuery<{ known: string }, { known: string }>({
   name: 'maintenance',
@@ -17,14 +17,14 @@ const maintenanceQuery = defineQuery<{ known: string }, { known: string }>({
   answer: v.object({ known: v.string() }),
 });
 
-/** A query has room for so many services in maintenance, and some that are back from it. */
+/** A query has room for this many services in maintenance mode, plus a few that have recently left it. */
 const ON_MAX = 12;
-const TOLD_MAX = 18;
-const ANSWER_LIMIT_MS = 2_000;
-/** One of an earlier release does not answer. */
+const SENT_MAX = 18;
+const QUERY_TIMEOUT_MS = 2_000;
+/** Attempts are limited, because balancers of earlier versions never answer this query. */
 const ATTEMPTS_MAX = 10;
 
-function parseTold(text: string): Entries {
+function parseEntries(text: string): Entries {
   const parts = text.split(',').map((part) => /^([A-Za-z0-9._-]{1,32})([+-])([0-9a-z]{1,9})$/.exec(part));
   return Object.fromEntries(
     parts.flatMap((part) => {
@@ -35,23 +35,23 @@ function parseTold(text: string): Entries {
 }
 
 export interface MaintenanceOptions {
-  /** Where it is kept. */
+  /** The file that stores the state. */
   readonly path: string;
-  /** The directory where the image's command `maintenance` asks. */
+  /** The directory in which the image's `maintenance` command creates its request files. */
   readonly requests: string;
   readonly queries: Queries;
   readonly log: Log;
   readonly onChange: () => void;
 }
 
-/** The services whose requests get a page instead. People say so at one balancer, and all others follow. */
+/** Tracks the services in maintenance mode. A change at one balancer is replicated to all others. */
 export class Maintenance {
   readonly #options: MaintenanceOptions;
   #entries: Entries = {};
   #services: ReadonlySet<string> = new Set();
-  /** The other balancers, and how often each was asked in vain; undefined once it knows what this one does. */
+  /** The number of failed sync attempts for each peer; undefined once it needs no further attempt. */
   #others: ReadonlyMap<string, number | undefined> = new Map();
-  #isAsking = false;
+  #isSyncing = false;
 
   static async load(options: MaintenanceOptions): Promise<Maintenance> {
     const text = await readIfPresent(options.path).catch(() => undefined);
@@ -61,11 +61,11 @@ export class Maintenance {
 
   private constructor(options: MaintenanceOptions, entries: Entries) {
     this.#options = options;
-    this.#take(entries);
+    this.#merge(entries);
     options.queries.answer(maintenanceQuery, async ({ known }) => {
-      const told = this.#latest();
-      await this.#learn(parseTold(known));
-      return { known: told };
+      const sent = this.#latest();
+      await this.#learn(parseEntries(known));
+      return { known: sent };
     });
   }
 
@@ -73,7 +73,7 @@ export class Maintenance {
     return this.#services;
   }
 
-  /** @param balancers the others that are there */
+  /** @param balancers the names of the other live balancers */
   follow(balancers: readonly string[]): void {
     this.#others = new Map(
       balancers.map((name) => [name, this.#others.has(name) ? this.#others.get(name) : 0]),
@@ -81,17 +81,17 @@ export class Maintenance {
   }
 
   /**
-   * Does what the image's command has asked for, a file by the name of each service with `on` or `off`, and exchanges what is
-   * new with the other balancers.
+   * Applies the requests of the `maintenance` command, and syncs changes with the other balancers. Each
+   * request is a file that is named after a service and contains `on` or `off`.
    *
-   * @returns the files, to be removed when HAProxy has the change
+   * @returns the request files, which the caller removes once HAProxy has the change
    */
   async update(): Promise<readonly string[]> {
     const done: string[] = [];
     for (const service of await readdir(this.#options.requests).catch(() => [])) {
       const path = join(this.#options.requests, service);
       const word = (await readFile(path, 'utf8').catch(() => '')).trim();
-      // Else it is just being written.
+      // The file may still be being written.
       if (word !== 'on' && word !== 'off') continue;
       if (word === 'on' && this.#services.size >= ON_MAX && !this.#services.has(service)) {
         await writeFile(path, 'too many');
@@ -101,7 +101,7 @@ export class Maintenance {
       done.push(path);
     }
     const due = [...this.#others].filter(([, attempts]) => attempts !== undefined && attempts < ATTEMPTS_MAX);
-    if (due.length > 0 && !this.#isAsking) void this.#exchange(due.map(([name]) => name));
+    if (due.length > 0 && !this.#isSyncing) void this.#exchange(due.map(([name]) => name));
     return done;
   }
 
@@ -109,7 +109,7 @@ export class Maintenance {
     if ((this.#entries[service]?.isOn ?? false) === isOn) return;
     // Another balancer's clock may be ahead.
     const at = Math.max(Date.now(), (this.#entries[service]?.at ?? 0) + 1);
-    this.#take({ [service]: { isOn, at } });
+    this.#merge({ [service]: { isOn, at } });
     const message = isOn ? 'maintenance mode is on' : 'maintenance mode is off';
     this.#options.log.info({ of: service }, message);
     this.#others = new Map([...this.#others.keys()].map((name) => [name, 0]));
@@ -118,37 +118,37 @@ export class Maintenance {
 
   async #exchange(nodes: readonly string[]): Promise<void> {
     const { queries, log } = this.#options;
-    this.#isAsking = true;
-    const told = this.#entries;
+    this.#isSyncing = true;
+    const sent = this.#entries;
     try {
       const question = { known: this.#latest() };
       const { answers, refused } = await queries.ask(maintenanceQuery, question, {
         nodes,
-        timeoutMs: ANSWER_LIMIT_MS,
+        timeoutMs: QUERY_TIMEOUT_MS,
       });
       this.#others = new Map(
         [...this.#others].map(([name, attempts]) => {
           if (!nodes.includes(name) || attempts === undefined) return [name, attempts];
-          const isTold = answers.has(name) && told === this.#entries;
-          return [name, isTold || refused.has(name) ? undefined : attempts + 1];
+          const isSynced = answers.has(name) && sent === this.#entries;
+          return [name, isSynced || refused.has(name) ? undefined : attempts + 1];
         }),
       );
-      for (const { known } of answers.values()) await this.#learn(parseTold(known));
+      for (const { known } of answers.values()) await this.#learn(parseEntries(known));
     } catch (error) {
       log.debug({ err: error }, 'cannot get the maintenance state from the other balancers');
     } finally {
-      this.#isAsking = false;
+      this.#isSyncing = false;
     }
   }
 
   async #learn(known: Entries): Promise<void> {
-    if (!this.#take(known)) return;
+    if (!this.#merge(known)) return;
     this.#options.onChange();
     await this.#save();
   }
 
-  /** @returns whether anything is new */
-  #take(known: Entries): boolean {
+  /** Merges newer entries, and returns whether there were any. */
+  #merge(known: Entries): boolean {
     const newer = Object.entries(known).filter(([service, { at }]) => at > (this.#entries[service]?.at ?? 0));
     if (newer.length === 0) return false;
     this.#entries = { ...this.#entries, ...Object.fromEntries(newer) };
@@ -161,8 +161,8 @@ export class Maintenance {
     const latest = Object.entries(this.#entries).sort(
       ([, one], [, other]) => Number(other.isOn) - Number(one.isOn) || other.at - one.at,
     );
-    const told = latest.slice(0, TOLD_MAX);
-    return told.map(([service, { isOn, at }]) => `${service}${isOn ? '+' : '-'}${at.toString(36)}`).join(',');
+    const sent = latest.slice(0, SENT_MAX);
+    return sent.map(([service, { isOn, at }]) => `${service}${isOn ? '+' : '-'}${at.toString(36)}`).join(',');
   }
 
   async #save(): Promise<void> {

@@ -1,6 +1,6 @@
 import { isLiveBalancer, type Member, type View } from '@rollcall/membership';
 
-/** The balancers that are there, without this one. */
+/** The live balancers, excluding this one. */
 export function otherBalancers(view: View | undefined, self: string): readonly Member[] {
   return (view?.members ?? []).filter((member) => isLiveBalancer(member) && member.name !== self);
 }

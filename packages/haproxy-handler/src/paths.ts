@@ -4,56 +4,56 @@ const DIRECTORY = '/usr/local/etc/haproxy';
 export const CONFIGURATION_FILE = `${DIRECTORY}/haproxy.cfg`;
 /** The configuration that `haproxy -c` checks. */
 export const CANDIDATE_FILE = `${DIRECTORY}/candidate.cfg`;
-/** The last known good template, for a handler or a container that is started again. */
+/** The last known good template, which survives a restart of the handler or the container. */
 export const LAST_KNOWN_GOOD_FILE = `${DIRECTORY}/proven-template.json`;
-/** The map of routes to backends, and of services to settings, without which HAProxy does not start. */
+/** Maps routes to backends, and services to their settings. HAProxy needs it to start. */
 export const ROUTES_FILE = `${DIRECTORY}/routes.map`;
-/** How often clients ask the other balancers, for services that limit that. */
+/** Each client's request rate at the other balancers, for services with a rate limit. */
 export const RATES_FILE = `${DIRECTORY}/rates.map`;
-/** In the image: actions for what the rules of haproxy.cfg cannot do. */
+/** The image's Lua code, for everything that haproxy.cfg rules cannot express. */
 export const LUA_FILE = '/opt/rollcall/haproxy/main.lua';
-/** Where this handler answers HAProxy for people and Prometheus, and where it gets a line for each request. */
+/** The handler serves the dashboard and metrics on the first socket, and receives request logs on the second. */
 export const HANDLER_SOCKET = `${RUN}/balancer.sock`;
 export const REQUESTS_SOCKET = `${RUN}/requests.sock`;
 /** Where the handler verifies passwords for basic-auth.lua. */
 export const PASSWORDS_SOCKET = `${RUN}/passwords.sock`;
-/** The certificates that HAProxy serves, and a file for each. */
+/** HAProxy's crt-list, and the directory with one file per certificate. */
 export const CERTIFICATE_LIST = `${RUN}/certificates.txt`;
 export const CERTIFICATES = `${RUN}/certificates`;
-/** Hosts whose requests by HTTP are sent on, and where to. */
+/** Maps each host that is redirected to HTTPS to its redirect target. */
 export const HTTPS_HOSTS_FILE = `${RUN}/https-hosts.map`;
-/** The authority of certificates that the balancer makes itself, for people to import. */
+/** The root certificate of the local CA, for users to import. */
 export const LOCAL_ROOT_FILE = `${RUN}/local-ca.pem`;
-/** Certificates that people mount there. */
+/** Users mount custom certificates here. */
 export const CUSTOM_CERTIFICATES = '/etc/rollcall/certificates';
-/** On a volume: what has to outlive the container, as authorities certify a host only a few times a week. */
+/** This belongs on a volume, because CAs issue only a few certificates per host and week. */
 export const CERTIFICATE_STORE = '/var/lib/rollcall/https';
 export const DEFAULT_TEMPLATE_FILE = '/etc/rollcall/haproxy.cfg.hbs';
 
-/** A file for each registered node, by its name. */
+/** Contains one file per registered node, named after the node. */
 export const NODES = '/nodes';
 /** The services without nodes. No node can have this name. */
 export const AWAY_SERVICES_FILE = `${NODES}/.away-services.json`;
 
 /** The services in maintenance. No node can have this name. */
 export const MAINTENANCE_FILE = `${NODES}/.maintenance.json`;
-/** The requests of `maintenance`. */
+/** The directory for the request files of the `maintenance` command. */
 export const MAINTENANCE_REQUESTS = `${RUN}/maintenance`;
-/** In the image: the page's files. */
+/** The dashboard's static files in the image. */
 export const PAGE_DIRECTORY = '/opt/rollcall/haproxy/page';
-/** The requests of `forget-service`. */
+/** The directory for the request files of the `forget-service` command. */
 export const REMOVED_SERVICES = `${RUN}/removed-services`;
 export const MASTER_SOCKET = `${RUN}/haproxy-master.sock`;
 /** The servers' states before a reload, for the new process. */
 export const SERVER_STATE_FILE = `${RUN}/haproxy-servers`;
 /**
- * Exists when the configuration was written in this start of the container. HAProxy waits for it, as the addresses in
- * an older one may belong to other containers now.
+ * Exists once the configuration has been updated since the container started. HAProxy waits for it, because
+ * the addresses in an older configuration may now belong to other containers.
  */
 export const UP_TO_DATE_MARK = `${RUN}/haproxy-configuration-is-up-to-date`;
 /** On a volume that balancers share with port holders: one Unix socket for each holder. */
 export const HOLDER_SOCKETS = '/var/lib/rollcall-ports';
-/** The list from which `take-ports` gets HAProxy the holders' listening sockets. */
+/** Lists the port holders whose listening sockets `take-ports` passes to HAProxy. */
 export const HOLDER_LIST = `${RUN}/port-holders`;
 /** Exists once the balancer accepts connections on held ports, so that a restarted handler does not interrupt that. */
 export const ACCEPTING_MARK = `${RUN}/accepts-held-ports`;

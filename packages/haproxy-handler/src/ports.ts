@@ -1,4 +1,4 @@
-/** The ports of a balancer, besides those of its agent. */
+/** The ports of a balancer, in addition to those of its Serf agent. */
 export const WEB_PORT = 80;
 /** Public HTTP moves here while port 80 serves calls by name. */
 export const PUBLIC_WEB_PORT = 7880;

@@ -1,16 +1,16 @@
 import { type AppProtocol, type ServiceRoute, tcpPortOf } from '@rollcall/membership';
 
 /**
- * Whether a server gets requests. In HAProxy's `maint` it gets no new ones, not even from clients with a sticky cookie
- * as in `drain`, and those in flight are completed.
+ * Whether a server gets requests. In `maint`, requests in flight complete and no new ones arrive. HAProxy's
+ * `drain` mode would still admit clients with a sticky cookie.
  */
 export type Mode = 'ready' | 'maint';
 
-/** A node's app as a server of HAProxy. */
+/** The HAProxy server for a node's app. */
 export interface Server {
   /** The node's name. */
   readonly name: string;
-  /** HAProxy's backend that it is in: see `backendFor`. */
+  /** The name of its HAProxy backend; see `backendFor`. */
   readonly backend: string;
   /** An IP literal without brackets. */
   readonly address: string;
@@ -18,11 +18,11 @@ export interface Server {
   /** 1-256 */
   readonly weight: number;
   readonly mode: Mode;
-  /** What the app speaks; by default HTTP/1, or anything by TCP. */
+  /** The app's protocol. Default: HTTP/1, or raw TCP in a TCP backend. */
   readonly protocol?: AppProtocol;
 }
 
-/** A server with data of its node. */
+/** A server with its node's metadata. */
 export interface RegisteredServer extends Server {
   /** The service that the node belongs to. */
   readonly service: string;
@@ -34,24 +34,24 @@ export interface RegisteredServer extends Server {
   readonly release?: string;
   /** The node's instance ID. */
   readonly boot: string;
-  /** The port of the node's identity server; absent for nodes of an earlier release. */
+  /** The port of the node's identity server; absent for nodes of an earlier Rollcall version. */
   readonly identityPort?: number;
   /** When this instance was first ready, ms since the epoch. */
   readonly since: number;
-  /** The reason for its mode, to be read after its name. */
+  /** The reason for its mode, worded to follow the node's name. */
   readonly cause: string;
-  /** Since when the node has failed, ms since the epoch. */
+  /** When the node was first seen as failed, in ms since the epoch. */
   readonly failedSince?: number;
 }
 
-/** The service of a node that names none. Every template has a backend for it. */
+/** The default service. Every template has a backend for it. */
 export const WEB = 'web';
 
 const TCP = 'tcp:';
 
 /**
- * The backend of a service: its name, or `tcp:NAME` for nodes that ask for TCP ports, as a backend speaks either HTTP
- * or TCP.
+ * Returns a service's backend name: `NAME`, or `tcp:NAME` for TCP routes, because a backend is either in HTTP
+ * mode or in TCP mode.
  */
 export function backendFor(service: string, routes: readonly ServiceRoute[]): string {
   return routes.some(({ route }) => tcpPortOf(route) !== undefined) ? `${TCP}${service}` : service;

@@ -5,7 +5,7 @@ import { CONFIGURATION_FILE, HOLDER_LIST, MASTER_SOCKET, UP_TO_DATE_MARK } from 
 /** BusyBox has these commands built in. An execline loop would start three programs in each round. */
 const UNTIL_CONFIGURED = `until test -e ${UP_TO_DATE_MARK} -a -s ${CONFIGURATION_FILE}; do usleep 20000; done`;
 
-/** The services of a balancer, in addition to Serf and the handler. */
+/** The s6 services of a balancer, in addition to Serf and the handler. */
 export const services: readonly Service[] = [
   defineService({
     name: 'haproxy',
@@ -21,8 +21,8 @@ export const services: readonly Service[] = [
       command: ['/usr/bin/s6-ipcclient', '-l', '0', MASTER_SOCKET, 'true'],
       everyMs: 100,
     },
-    // SIGUSR1 completes the requests in flight. The handler has the same order: it ends HAProxy when nothing is in
-    // flight, as idle connections would keep it running until the limit.
+    // SIGUSR1 lets requests in flight complete. The handler stops in the same phase, and terminates HAProxy
+    // once nothing is in flight, because idle connections would keep it running until the timeout.
     stop: { ...drainingStop, signal: 'SIGUSR1' },
     restart: { backoff: { deaths: 10, withinSeconds: 20, forSeconds: 5 } },
     log: 'mixed',

@@ -17,14 +17,14 @@ export interface ServerStatus {
   readonly address: string;
   readonly port: number;
   readonly state: Mode;
-  /** HAProxy's own check reaches it. */
+  /** Whether it passes HAProxy's health check. */
   readonly up: boolean;
-  /** Why it gets no requests although its node is ready, to be read after the node's name. */
+  /** Why it gets no requests although its node is ready, worded to follow the node's name. */
   readonly problem?: string;
   /** The node is gone and a newer one has its address, but the cluster has not noticed yet. */
   readonly isAddressReused?: true;
   readonly inFlight: number;
-  /** The node has failed in the cluster: HAProxy's check decides. */
+  /** The cluster reports the node as failed, so the balancer relies on HAProxy's health check. */
   readonly suspect: boolean;
   /** ISO 8601. */
   readonly suspectSince?: string;
@@ -37,12 +37,12 @@ export interface ServiceStatus {
   readonly service: string;
   /** Its current routes, sorted: `shop.example.com/api`, `/`, `tcp:5432` ... */
   readonly routes: readonly string[];
-  /** Its settings, without secrets; absent without any. */
+  /** Its settings, without secrets; absent if it has none. */
   readonly settings?: readonly string[];
   readonly refusedSettings?: readonly RejectedSetting[];
-  /** One of its settings that say who is let in is refused, so nobody is. */
+  /** An access control setting is invalid, so every request is rejected. */
   readonly isClosed?: true;
-  /** Its requests get a page instead. */
+  /** Its requests get the maintenance page. */
   readonly inMaintenance?: true;
   /** It has no servers: requests for its routes get 503. */
   readonly isAway?: true;
@@ -54,20 +54,20 @@ export interface BalancerStatus {
   /** Sorted by name. */
   readonly services: readonly ServiceStatus[];
   readonly refused: readonly RefusedNode[];
-  /** Routes that services ask for and do not get. */
+  /** Routes that services requested but were not granted. */
   readonly refusedClaims: readonly RefusedRoute[];
   /** The nodes whose heartbeats are watched; absent at balancers of earlier versions. */
   readonly heartbeats?: readonly string[];
   /** Whether it accepts the connections of its port holders yet; absent if it has none. */
   readonly acceptsHeldPorts?: boolean;
   readonly reloads: Reloads;
-  /** Changes that were made by HAProxy's runtime API. */
+  /** The number of changes that were applied through HAProxy's runtime API. */
   readonly runtimeChanges: number;
-  /** HAProxy's processes from before a reload that still finish their connections. */
+  /** The number of workers from before a reload that are still finishing their connections. */
   readonly oldWorkers: number;
   /** Why the configured template is not in use. */
   readonly templateProblem?: string;
-  /** Absent where HTTPS is off. */
+  /** Absent if HTTPS is disabled or failed to start. */
   readonly https?: HttpsStatus;
   readonly settings: {
     readonly template: string;

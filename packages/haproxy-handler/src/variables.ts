@@ -5,7 +5,7 @@ import { type HeldPort, parseHeldPorts } from './held-ports/parse.ts';
 import { httpsVariables } from './https/variables.ts';
 import { DEFAULT_TEMPLATE_FILE } from './paths.ts';
 
-/** The variables of a balancer, besides those of every image. */
+/** A balancer's environment variables, in addition to those that all images share. */
 export const variables = {
   template: parsed<string | undefined>({
     name: 'ROLLCALL_TEMPLATE',

@@ -11,7 +11,7 @@ import type { Server } from '../server.ts';
 import { type Configuration, type ConfigurationSettings, makeConfiguration } from './render.ts';
 import type { TemplateSource } from './templates.ts';
 
-/** The servers and routes for HAProxy's start. */
+/** The servers and routes that HAProxy starts with. */
 export interface Content {
   readonly servers: readonly Server[];
   readonly routeMap: RouteMap;
@@ -23,7 +23,7 @@ export interface ConfigurationFileOptions {
     /** The file that HAProxy checks. */
     readonly candidate: string;
     readonly routeMap: string;
-    /** HAProxy does not start before this file is there. */
+    /** HAProxy does not start until this file exists. */
     readonly upToDateMark: string;
   };
   readonly settings: ConfigurationSettings;
@@ -43,9 +43,9 @@ export interface Reloads {
   readonly last?: { readonly at: string; readonly why: string };
 }
 
-/** Checks and writes haproxy.cfg and the map of routes, and reloads HAProxy. */
+/** Validates and writes haproxy.cfg, writes the route map, and reloads HAProxy. */
 export class ConfigurationFile {
-  /** False while HAProxy stops: a new process would take connections again. */
+  /** False while HAProxy is stopping, because a new worker would accept connections again. */
   mayReload = true;
   readonly #options: ConfigurationFileOptions;
   #reloads: Reloads = { count: 0 };
@@ -80,14 +80,14 @@ export class ConfigurationFile {
     }
   }
 
-  /** @param text undefined for no file: HAProxy waits for one then */
+  /** @param text undefined removes the file, so that HAProxy's next start waits for a new one */
   async write(text: string | undefined): Promise<void> {
     const { configuration } = this.#options.paths;
     if (text === undefined) await rm(configuration, { force: true });
     else await writeIfChanged(configuration, text);
   }
 
-  /** HAProxy reads it when it starts; while it runs it gets routes by its runtime API. */
+  /** HAProxy reads this file only when it starts or reloads. Later changes go through the runtime API. */
   async writeRouteMap({ routeMap }: Content): Promise<void> {
     const lines = [...routeMap].map(([key, backend]) => `${key} ${backend}\n`);
     await writeIfChanged(this.#options.paths.routeMap, lines.join(''));

@@ -27,30 +27,29 @@ import { withHeldPorts } from './held-binds.ts';
 import { serverWords } from './server-words.ts';
 import type { TemplateSource } from './templates.ts';
 
-/** The values for a configuration. */
 export interface ConfigurationValues {
   readonly servers: readonly Server[];
-  /** The backends and TCP ports that the services need, as `sectionsFor` names them; `web` is always among them. */
+  /** The backends and ports that the services need, as `backendAndPortsOf` names them. Always includes `web`. */
   readonly sections: BackendsAndPorts;
-  /** The port of the runtime API on TCP; none when null. */
+  /** The TCP port of the runtime API, or null to disable it. */
   readonly adminPort: number | null;
-  /** How long an old process may finish its connections after a reload; 0 for as long as they last. */
+  /** How long an old worker may keep its connections after a reload; 0 means no timeout. */
   readonly hardStopSeconds: number;
-  /** Whether IPv6 can be listened on. Default true. */
+  /** Whether to listen on IPv6 as well. Default true. */
   readonly ipv6?: boolean;
-  /** Addresses and networks, such as `10.0.0.0/8`, of trusted proxies in front. Default none. */
+  /** The addresses and networks of trusted proxies, such as `10.0.0.0/8`. Default none. */
   readonly trustedProxies?: readonly string[];
-  /** Whether they speak the PROXY protocol. Default false. */
+  /** Whether the trusted proxies use the PROXY protocol. Default false. */
   readonly proxyProtocol?: boolean;
-  /** Whether a cookie keeps clients at their server. Default true. */
+  /** Whether sticky sessions are enabled. Default true. */
   readonly sticky?: boolean;
-  /** With what challenges of certificate authorities are answered: see `Identity`. Without it there is no HTTPS. */
+  /** The account thumbprint for responses to ACME challenges; see `Identity`. HTTPS is disabled without it. */
   readonly acmeThumbprint?: string;
-  /** The port at which clients reach HTTP/3, by UDP. Without it there is none. */
+  /** The UDP port on which clients reach HTTP/3. HTTP/3 is disabled without it. */
   readonly http3Port?: number;
-  /** For how long browsers are to insist on HTTPS. Default 0: not at all. */
+  /** The max-age of the Strict-Transport-Security header. Default 0, which sends no header. */
   readonly hstsSeconds?: number;
-  /** Whether each request is logged, also with its query string. Default `off`. */
+  /** Whether each request is logged; `queries` includes the query string. Default `off`. */
   readonly accessLog?: 'on' | 'off' | 'queries';
   /** How long requests wait for a service's next node. Default 10. */
   readonly waitSeconds?: number;
@@ -62,7 +61,7 @@ export interface ConfigurationValues {
   readonly splice?: boolean;
 }
 
-/** What stays the same while a balancer runs. */
+/** The values that are constant while a balancer runs. */
 export type ConfigurationSettings = Omit<ConfigurationValues, 'servers' | 'sections'>;
 
 export interface Configuration {
@@ -70,23 +69,26 @@ export interface Configuration {
   readonly text: string;
   /** A hash of everything except the servers: when it changes, HAProxy has to reload. */
   readonly fingerprint: string;
-  /** Those of the services' backends and ports that the template has. */
+  /** The requested backends and ports that the template actually renders. */
   readonly backendsAndPorts: BackendsAndPorts;
   /** The ports that also accept the connections of a port holder. */
   readonly heldPorts: readonly number[];
 }
 
 /**
- * The partial `servers`. The runtime API gets the same options, so that a server is the same however it was added.
+ * The `servers` partial. The runtime API gets the same options, so a server behaves the same however it was
+ * added.
  *
- * - `inter`, `fastinter`, `fall`: down after 2 to 4 s; `rise`: up by one success. `inter` also limits the connection of
- *   a check: a shorter one would take all servers down on a machine that is busy for half a second.
- * - `observe`: under load, failed connections take a server down sooner. At least 10 in a row, as packets get lost.
- * - `pool-purge-delay`: idle connections end long before the app's own limit (Node: 5 s), so that no request meets an
- *   app that is just closing one. Measured: 64 idle connections are gone after 1.2 s.
- * - `pool-conn-name`: a request that is sent a second time gets a connection of its own, where the template sets that
- *   variable. `default-server` does not pass this word on (3.0.11). For HTTP/2 the name includes the client's port, because a
- *   client that stops reading would block the others on a shared connection.
+ * - `inter`, `fastinter`, `fall`, `rise`: a server is down after 2 to 4 s, and up after one success. `inter`
+ *   is also the check's connect timeout, so a shorter one would take all servers down on a machine that
+ *   stalls for half a second.
+ * - `observe`: under load, failed connections take a server down sooner. It takes 10 in a row, to tolerate
+ *   packet loss.
+ * - `pool-purge-delay`: idle connections close long before the app's keep-alive timeout (5 s in Node.js), so
+ *   no request uses one that the app is closing. Measured: 64 idle connections close within 1.2 s.
+ * - `pool-conn-name`: a retried request gets a new connection if the template sets `txn.closed`. Servers do
+ *   not inherit this option from `default-server` (3.0.11). For HTTP/2 the name includes the client's port,
+ *   because a client that stops reading would block the others on a shared connection.
  */
 const SERVERS = `{{#each servers}}
 server {{name}} {{place}} check inter 1s fastinter 500ms downinter 500ms rise 1 fall 3 observe layer4 error-limit 10 on-error mark-down pool-purge-delay 200ms{{#if cookie}} pool-conn-name {{#if h2c}}src_port,concat(-,txn.closed){{else}}var(txn.closed){{/if}}{{/if}} weight {{weight}}{{#if cookie}} cookie {{name}}{{/if}}{{#if h2c}} proto h2{{/if}}{{#if https}} ssl verify none{{/if}}{{#if maint}} disabled{{/if}}
@@ -100,7 +102,7 @@ const SERVERS_OR_MARK = `{{#if @root.omitServers}}
 ${SERVERS}{{/if}}
 `;
 
-/** Each needs some 8 MB and what its connections need. */
+/** Each old worker uses about 8 MB, plus the memory for its connections. */
 const OLD_PROCESSES_MAX = 50;
 
 /** The values that a template can use; docs/guides/templates.md lists them. */
@@ -115,9 +117,9 @@ interface TemplateValues
   readonly tcpPorts: readonly { readonly port: number }[];
   /** Ports for calls by name. */
   readonly internalPorts: readonly { readonly port: number }[];
-  /** Ports where connections by TLS are told apart by their host. */
+  /** Ports on which TLS connections are routed by SNI. */
   readonly tlsPorts: readonly { readonly port: number; readonly isHttps: boolean }[];
-  /** That of HTTPS is one of them. */
+  /** Whether `tlsPorts` includes the HTTPS port. */
   readonly passesTls: boolean;
   readonly accessLog: boolean;
   readonly accessLogQueries: boolean;
@@ -137,12 +139,12 @@ interface TemplateValues
   readonly omitServers: boolean;
 }
 
-/** A service's backend: of `web` at the top of a template, of each service in `{{#each services}}`. */
+/** A service's backend. A template sees `web` at its top level, and each service in `{{#each services}}`. */
 interface BackendValues {
   readonly service: string;
   readonly backend: string;
   readonly tcp: boolean;
-  /** The name of its sticky cookie: services may share a host. */
+  /** The name of the sticky cookie. It differs per service, because services can share a host. */
   readonly cookie: string;
   readonly servers: readonly ServerValues[];
 }
@@ -150,15 +152,15 @@ interface BackendValues {
 interface ServerValues extends Omit<Server, 'mode' | 'backend' | 'protocol'> {
   readonly place: string;
   readonly maint: boolean;
-  /** Whether it is in a backend by HTTP. */
+  /** Whether the server has a sticky cookie value, which is true in every HTTP backend. */
   readonly cookie: boolean;
-  /** What its app speaks. */
+  /** These two specify the app's protocol. */
   readonly h2c: boolean;
   readonly https: boolean;
 }
 
 /**
- * Makes a configuration. Pure. Throws `TemplateError`, and `BalancerError` BACKEND_MISSING for a template without a
+ * Renders a configuration. Pure. Throws `TemplateError`, and `BalancerError` BACKEND_MISSING for a template without a
  * backend `web`.
  */
 export function makeConfiguration(
@@ -191,7 +193,7 @@ global
   # An old worker exits with its last connection, or after this many reloads.
   mworker-max-reloads ${OLD_PROCESSES_MAX}
 `;
-  // HAProxy rejects a last line without an end, which some editors leave behind.
+  // HAProxy rejects a file without a final newline, which some editors omit.
   const end = body.endsWith('\n') ? '' : '\n';
   const text = `${head}\n${withHeldPorts(`${body}${end}`, heldPorts)}`;
   return { template, text, fingerprint, backendsAndPorts: new Set(placed), heldPorts };
@@ -203,8 +205,9 @@ export function renderConfiguration(template: TemplateSource, values: Configurat
 }
 
 /**
- * The options for `add server BACKEND/NAME`: those of the server's line in the file, with those of `default-server`,
- * which HAProxy does not apply there. The server is in maintenance until it is set to be ready. Throws `TemplateError`.
+ * Returns the options for `add server BACKEND/NAME`. They come from the server's line in the file and from
+ * `default-server`, which HAProxy does not apply to dynamic servers. The new server stays in maintenance
+ * until it is set to ready. Throws `TemplateError`.
  */
 export function addArguments(
   server: Server,
@@ -260,7 +263,7 @@ function templateValues(
     trustedProxies: trustedProxies.map((network) => ({ network })),
     services: [...backends].map(([name, group]) => backendValues(name, group)),
     tcpPorts: ports((name) => !isTlsPort(name) && !isInternalPort(name)).map((port) => ({ port })),
-    // An unused one may still be listed when a route takes its port.
+    // An unused internal port may still be listed when a route takes the same port.
     internalPorts: ports(isInternalPort)
       .filter((port) => !names.includes(portName(port)) && !names.includes(portName(port, 'tls')))
       .map((port) => ({ port })),
@@ -316,8 +319,8 @@ function serverValues({ name, backend, address, port, weight, mode, protocol }: 
 type CompiledTemplate = TemplateSource & Template<TemplateValues>;
 
 /**
- * The last two, as one that is refused is tried alongside the one in use. To compile takes far longer than to render,
- * which happens every few seconds.
+ * Compiling is much slower than rendering, which happens every few seconds. Two templates are cached, because
+ * a rejected one is rendered alongside the one in use.
  */
 let lastCompiled: readonly CompiledTemplate[] = [];
 
@@ -330,7 +333,7 @@ function compile({ file, text }: TemplateSource): CompiledTemplate {
   return compiled;
 }
 
-/** The names that the template has: a frontend for a port, a backend with its servers. `web` is always there. */
+/** Returns the names that were rendered: ports with a frontend, backends with their servers, and always `web`. */
 function placesIn(body: string, names: readonly string[]): string[] {
   const found = new Set([WEB]);
   let section = '';

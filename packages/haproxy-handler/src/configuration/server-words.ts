@@ -2,18 +2,17 @@ import { keyOf, type Server } from '../server.ts';
 import { type Environment, wordsOf } from './words.ts';
 
 /**
- * The words of a server's line in a configuration, from its address on, with those of the `default-server` lines that
- * apply to it in between; undefined where it has no line. HAProxy reads them in that order, and the last of each kind
- * wins.
+ * Returns a server's address, the `default-server` options that apply to it, and its own options; undefined
+ * if it has no `server` line. HAProxy reads options in this order, and the last occurrence wins.
  *
- * @param environment for variables, which HAProxy expands in double quotes
+ * @param environment the variables that HAProxy expands inside double quotes
  */
 export function serverWords(
   configuration: string,
   server: Pick<Server, 'backend' | 'name'>,
   environment: Environment = process.env,
 ): string[] | undefined {
-  /** The words of `default-server` in each `defaults` section that has a name. */
+  /** The `default-server` options of each named `defaults` section. */
   const named = new Map<string, string[]>();
   let lastDefaults: string[] = [];
   let section = '';
@@ -24,7 +23,7 @@ export function serverWords(
       section = keyword === 'backend' || keyword === 'listen' ? name : '';
       const from = [name, ...words].indexOf('from');
       const parent = from < 0 ? undefined : named.get([name, ...words][from + 1] ?? '');
-      // A `defaults` section starts empty; the others go by the last of them.
+      // Without `from`, a `defaults` section starts empty, and other sections inherit the last `defaults`.
       defaults = [...(parent ?? (keyword === 'defaults' ? [] : lastDefaults))];
       if (keyword !== 'defaults') continue;
       lastDefaults = defaults;

@@ -5,11 +5,11 @@ import type { ConfigurationFile, Content } from './configuration-file.ts';
 import type { Configuration } from './render.ts';
 import type { TemplateSource } from './templates.ts';
 
-/** The servers and routes for HAProxy's start, and the backends and ports that they need. */
+/** The servers and routes that HAProxy starts with, and the backends and ports that they need. */
 export interface ServiceContent extends Content {
-  /** For the current servers. */
+  /** What the registered servers need. */
   readonly needed: BackendsAndPorts;
-  /** Also for nodes that are not ready yet; undefined while the members are unknown. */
+  /** What all live nodes need, even those that are not ready yet; undefined while the members are unknown. */
   readonly neededSoon: BackendsAndPorts | undefined;
 }
 
@@ -21,12 +21,12 @@ export interface ServiceBackendsOptions {
 
 /**
  * The backends and TCP ports of the services in HAProxy's configuration. HAProxy reloads for new ones. Unused ones stay
- * until then, so that a service can leave and return without a reload. Those that HAProxy cannot run are refused,
+ * until then, so that a service can leave and return without a reload. Those that HAProxy cannot run are rejected,
  * without affecting the others.
  */
 export class ServiceBackends {
   readonly #options: ServiceBackendsOptions;
-  /** Those that HAProxy runs, or ran last. */
+  /** The backends and ports that HAProxy was last known to run. */
   #running: BackendsAndPorts | undefined;
   readonly #unavailable = new Map<string, string>();
 
@@ -34,24 +34,24 @@ export class ServiceBackends {
     this.#options = options;
   }
 
-  /** Those that HAProxy cannot run -> the reason, to be read after a route. */
+  /** Maps each backend or port that HAProxy cannot run to the reason, worded to follow a route. */
   get unavailable(): ReadonlyMap<string, string> {
     return this.#unavailable;
   }
 
-  /** @param running those that HAProxy has; undefined while it does not answer */
+  /** @param running HAProxy's current backends and ports; undefined while it does not respond */
   update(running: BackendsAndPorts | undefined, { needed }: ServiceContent): void {
     this.#running = running ?? this.#running;
     for (const name of this.#unavailable.keys()) if (!needed.has(name)) this.#unavailable.delete(name);
   }
 
-  /** Those for a new configuration: the ones that HAProxy runs or, before its first start, all that are needed. */
+  /** The backends and ports to render: those that HAProxy runs or, before its first start, all that are needed. */
   inUse({ needed }: ServiceContent): BackendsAndPorts {
     const possible = () => [...needed].filter((name) => !this.#unavailable.has(name));
     return this.#running ?? new Set([...WEB_ALONE, ...possible()]);
   }
 
-  /** HAProxy does not start: the others are added again once it runs. */
+  /** Falls back to `web` alone when HAProxy fails to start. The rest is added back once it runs. */
   reduceToWeb(): void {
     this.#running = WEB_ALONE;
   }
@@ -61,10 +61,10 @@ export class ServiceBackends {
   }
 
   /**
-   * Adds the needed ones that HAProxy does not have yet.
+   * Adds the needed backends and ports that HAProxy does not have yet.
    *
-   * @param template the one in use
-   * @throws BalancerError `HAPROXY_UNREACHABLE`: call it again later
+   * @param template the template in use
+   * @throws BalancerError `HAPROXY_UNREACHABLE`; retry later
    */
   async addMissing(template: TemplateSource, latest: () => ServiceContent): Promise<void> {
     for (const name of this.#missing(latest())) {
@@ -77,7 +77,7 @@ export class ServiceBackends {
     if (missing.length > 0) await this.#add(missing, template, latest);
   }
 
-  /** HAProxy has it already, for HTTPS or for connections of another kind. */
+  /** Whether HAProxy may already listen on the port, for HTTPS or for another kind of route. */
   #isOurs(port: number): boolean {
     return port === HTTPS_PORT || [...(this.#running ?? [])].some((name) => portOf(name) === port);
   }
@@ -86,14 +86,14 @@ export class ServiceBackends {
     return [...needed].filter((name) => !this.#running?.has(name) && !this.#unavailable.has(name)).sort();
   }
 
-  /** Tries all at once. If that fails, tries each half, until the ones that fail are found. */
+  /** Adds all names with one reload. If that fails, bisects the list to find the ones that cause the failure. */
   async #add(
     names: readonly string[],
     template: TemplateSource,
     latest: () => ServiceContent,
   ): Promise<void> {
     const content = latest();
-    // This reload also removes unused ones.
+    // This reload also removes unused backends and ports.
     const kept = [...this.inUse(content)].filter(
       (name) => WEB_ALONE.has(name) || content.needed.has(name) || (content.neededSoon?.has(name) ?? true),
     );
@@ -114,7 +114,7 @@ export class ServiceBackends {
     await this.#add(placed.slice(middle), template, latest);
   }
 
-  /** @returns why HAProxy cannot run the configuration, and keeps the last one; undefined when it runs */
+  /** @returns undefined on success; otherwise the reason, and HAProxy keeps its previous configuration */
   async #run(
     { template, text, backendsAndPorts }: Configuration,
     names: readonly string[],

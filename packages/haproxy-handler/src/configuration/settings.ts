@@ -6,7 +6,7 @@ import { servesNames } from '../routes/service-names.ts';
 import type { BalancerConfig } from '../variables.ts';
 import type { ConfigurationSettings } from './render.ts';
 
-/** The settings of a configuration that follow from the balancer's variables and from this machine. */
+/** Derives the configuration settings from the balancer's variables and the machine's capabilities. */
 export async function configurationSettings(
   config: BalancerConfig,
   log: Log,
@@ -28,7 +28,7 @@ export async function configurationSettings(
   }
   return {
     adminPort: adminPort ?? null,
-    // HAProxy's limit also holds when it stops for good.
+    // `hard-stop-after` also applies at shutdown, so it must not be shorter than the drain timeout.
     hardStopSeconds: hardStopSeconds === 0 ? 0 : Math.max(hardStopSeconds, drainSeconds),
     ipv6: await canListenOnIpv6(),
     splice: await canSplice(),

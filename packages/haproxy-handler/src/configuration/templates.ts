@@ -33,7 +33,7 @@ export async function readTemplate(given: string | undefined): Promise<TemplateS
 
 const TemplateFile = v.object({ file: v.string(), text: v.string() });
 
-/** Stores the last template that HAProxy has run, also for a restarted handler. */
+/** Persists the last template that HAProxy ran successfully, so that it survives a handler restart. */
 export class LastKnownGoodTemplate {
   readonly #path: string;
   #template: TemplateSource | undefined;

@@ -6,22 +6,22 @@ import type { Configuration } from './render.ts';
 import { ServiceBackends, type ServiceBackendsOptions, type ServiceContent } from './service-backends.ts';
 import type { LastKnownGoodTemplate, TemplateSource } from './templates.ts';
 
-/** HAProxy's process, as its supervisor knows it. */
+/** HAProxy's s6 service. */
 export interface HaproxyService {
-  /** When it ended, ms since the epoch; undefined while it is up. */
+  /** When it exited, ms since the epoch; undefined while it is up. */
   endedAt(): Promise<number | undefined>;
   /** Starts it, even if it is backing off after too many failures. */
   up(): Promise<void>;
 }
 
 export interface UpdaterOptions extends ConfigurationFileOptions, Omit<ServiceBackendsOptions, 'file'> {
-  /** Throws where there should be a template but is none. */
+  /** Throws if the configured template does not exist. */
   readonly readTemplate: () => Promise<TemplateSource>;
   readonly lastKnownGood: LastKnownGoodTemplate;
   readonly service: HaproxyService;
 }
 
-/** How often HAProxy may end before it answers, until its configuration counts as faulty. */
+/** A configuration counts as faulty once HAProxy has exited this many times without responding. */
 const FAILED_STARTS_MAX = 3;
 
 /** A configuration in the file that HAProxy does not run yet. */
@@ -29,27 +29,27 @@ interface Trial {
   readonly configuration: Configuration;
   /** The previous text of the file. */
   readonly before: string | undefined;
-  /** When HAProxy has ended since then without having answered. */
-  readonly ends: Set<number>;
+  /** The times at which HAProxy has exited during this trial without having responded. */
+  readonly exits: Set<number>;
 }
 
 /**
  * Decides the text of haproxy.cfg, and reloads HAProxy when anything except the servers changes.
  *
- * A template that cannot be rendered, checked or run is refused until its text changes, and the last known good one
- * stays. A service or TCP port that HAProxy cannot run is refused without affecting the others.
+ * A template that cannot be rendered, checked or run is rejected until its text changes, and the last known good one
+ * stays. A service or TCP port that HAProxy cannot run is rejected without affecting the others.
  */
 export class ConfigurationUpdater {
   readonly file: ConfigurationFile;
   readonly backends: ServiceBackends;
   readonly #options: UpdaterOptions;
-  /** The refused templates by their text: the configuration (a text or a fingerprint), and the reason. */
-  readonly #refused = new Map<string, { readonly made: string; readonly why: BalancerError }>();
+  /** Rejected templates, keyed by their text. `made` is the text or fingerprint of the failed configuration. */
+  readonly #rejected = new Map<string, { readonly made: string; readonly why: BalancerError }>();
   #problem: Error | undefined;
   #appliesSettings = true;
   #acceptsHeldPorts = false;
   #trial: Trial | undefined;
-  /** The refused changes for which HAProxy was reloaded last. */
+  /** The rejected steps that last caused a reload. */
   #reloadedFor = '';
 
   constructor(options: UpdaterOptions) {
@@ -63,7 +63,7 @@ export class ConfigurationUpdater {
     return this.#problem?.message;
   }
 
-  /** Whether the template in use has the rules for services' settings: one of people's own may lack them. */
+  /** Whether the template in use has the rules that apply service settings. A custom template may lack them. */
   get appliesSettings(): boolean {
     return this.#appliesSettings;
   }
@@ -73,29 +73,29 @@ export class ConfigurationUpdater {
     return this.#acceptsHeldPorts;
   }
 
-  /** The next update retries refused templates, services and ports. */
+  /** The next update retries rejected templates, services and ports. */
   retryRefused(): void {
-    this.#refused.clear();
+    this.#rejected.clear();
     this.backends.retryUnavailable();
   }
 
   /**
-   * Do not call it again before it has ended.
+   * Calls must not overlap.
    *
-   * @param latest returns the current servers and routes for HAProxy's start
-   * @param refusedSteps changes that HAProxy refused to make while it runs: it is reloaded for them, once
-   * @throws FileError, or BalancerError `HAPROXY_UNREACHABLE`: call it again later
+   * @param latest returns the current servers and routes
+   * @param rejectedSteps changes that the runtime API rejected; HAProxy is reloaded once to apply them
+   * @throws FileError, or BalancerError `HAPROXY_UNREACHABLE`; retry later
    */
-  async update(latest: () => ServiceContent, refusedSteps: readonly string[] = []): Promise<void> {
+  async update(latest: () => ServiceContent, rejectedSteps: readonly string[] = []): Promise<void> {
     try {
-      await this.#update(latest, refusedSteps.join(', '));
+      await this.#update(latest, rejectedSteps.join(', '));
     } finally {
-      // Also after a failure, as an old configuration is better than none.
+      // Let HAProxy start even after a failure, because an old configuration is better than none.
       await this.file.markUpToDate();
     }
   }
 
-  async #update(latest: () => ServiceContent, refusedSteps: string): Promise<void> {
+  async #update(latest: () => ServiceContent, rejectedSteps: string): Promise<void> {
     const { haproxy, lastKnownGood } = this.#options;
     const current = await haproxy.read().catch(() => undefined);
     const reloadsBefore = this.file.reloads.count;
@@ -107,29 +107,29 @@ export class ConfigurationUpdater {
     if (!wanted || !(await this.#use(wanted, latest, current))) {
       const template = await lastKnownGood.load();
       const fallback = template && this.#make(template, latest());
-      if (fallback && !this.#refusalOf(fallback)) await this.#use(fallback, latest, current);
+      if (fallback && !this.#findRejection(fallback)) await this.#use(fallback, latest, current);
     }
 
     const template = await lastKnownGood.load();
     if (current && template) await this.backends.addMissing(template, latest);
     const isReloaded = this.file.reloads.count > reloadsBefore;
     if (!current && !isReloaded) return;
-    if (template && !isReloaded && refusedSteps !== '' && refusedSteps !== this.#reloadedFor)
-      await this.#reload(template, latest, `the runtime API rejected: ${refusedSteps}`);
-    this.#reloadedFor = refusedSteps;
+    if (template && !isReloaded && rejectedSteps !== '' && rejectedSteps !== this.#reloadedFor)
+      await this.#reload(template, latest, `the runtime API rejected: ${rejectedSteps}`);
+    this.#reloadedFor = rejectedSteps;
   }
 
-  /** Undefined when the configured template cannot be read or rendered, or was refused. */
+  /** Undefined when the configured template cannot be read or rendered, or was rejected. */
   async #makeWanted(content: ServiceContent): Promise<Configuration | undefined> {
     const lastKnownGood = await this.#options.lastKnownGood.load();
     try {
       const template = await this.#options.readTemplate();
-      for (const text of this.#refused.keys())
-        if (text !== template.text && text !== lastKnownGood?.text) this.#refused.delete(text);
+      for (const text of this.#rejected.keys())
+        if (text !== template.text && text !== lastKnownGood?.text) this.#rejected.delete(text);
       const configuration = this.#make(template, content);
-      const refusal = this.#refusalOf(configuration);
-      this.#report(refusal);
-      return refusal ? undefined : configuration;
+      const rejection = this.#findRejection(configuration);
+      this.#report(rejection);
+      return rejection ? undefined : configuration;
     } catch (error) {
       this.#report(error as Error);
       return undefined;
@@ -140,7 +140,7 @@ export class ConfigurationUpdater {
     return this.file.make(template, content, this.backends.inUse(content));
   }
 
-  /** Runs a configuration in HAProxy, by a reload or at its start. @returns false when it is refused */
+  /** Applies a configuration with a reload, or at HAProxy's next start. Returns false if it is rejected. */
   async #use(
     configuration: Configuration,
     latest: () => ServiceContent,
@@ -152,7 +152,7 @@ export class ConfigurationUpdater {
       const complaint = await this.file.check(text);
       if (complaint !== undefined) {
         const what = `HAProxy rejected the configuration generated from ${template.file}: ${complaint}`;
-        this.#refuse(template, text, new BalancerError('CONFIGURATION_REFUSED', what));
+        this.#reject(template, text, new BalancerError('CONFIGURATION_REFUSED', what));
         return false;
       }
       await this.file.write(text);
@@ -162,7 +162,7 @@ export class ConfigurationUpdater {
       return true;
     }
     if (this.#trial?.configuration.fingerprint !== fingerprint)
-      this.#trial = { configuration, before: before === text ? undefined : before, ends: new Set() };
+      this.#trial = { configuration, before: before === text ? undefined : before, exits: new Set() };
     return current === undefined || (await this.#try(this.#trial, latest));
   }
 
@@ -185,7 +185,7 @@ export class ConfigurationUpdater {
     }
   }
 
-  /** For a configuration that was written while HAProxy did not answer. */
+  /** Checks the outcome of a configuration that was written while HAProxy was not responding. */
   async #judgeTrial(
     trial: Trial,
     latest: () => ServiceContent,
@@ -199,11 +199,11 @@ export class ConfigurationUpdater {
       return;
     }
     const endedAt = await service.endedAt();
-    if (endedAt !== undefined) trial.ends.add(endedAt);
-    if (trial.ends.size < FAILED_STARTS_MAX) return;
+    if (endedAt !== undefined) trial.exits.add(endedAt);
+    if (trial.exits.size < FAILED_STARTS_MAX) return;
     this.backends.reduceToWeb();
     if (backendsAndPorts.size > WEB_ALONE.size) {
-      // The cause may be a port in use. The others are added again once HAProxy runs.
+      // A port may be in use. The other services are added back once HAProxy runs.
       log.warn(
         { without: [...backendsAndPorts] },
         'HAProxy failed to start; retrying with only the service web',
@@ -218,7 +218,7 @@ export class ConfigurationUpdater {
 
   async #accept({ template, heldPorts }: Configuration): Promise<void> {
     const { lastKnownGood } = this.#options;
-    // It may have backends that the last one lacked.
+    // The new template may support backends that the previous one lacked.
     if ((await lastKnownGood.load())?.text !== template.text) this.backends.retryUnavailable();
     this.#trial = undefined;
     this.#acceptsHeldPorts = heldPorts.length > 0;
@@ -226,7 +226,7 @@ export class ConfigurationUpdater {
     await lastKnownGood.save(template);
   }
 
-  /** Refuses a configuration that is in the file already, and restores the last working one. */
+  /** Rejects a configuration that has already been written, and restores the last working one. */
   async #giveUp(
     { configuration, before }: Trial,
     content: ServiceContent,
@@ -236,17 +236,17 @@ export class ConfigurationUpdater {
     this.#trial = undefined;
     const last = await this.#options.lastKnownGood.load();
     await this.file.write(last && last.text !== template.text ? this.#make(last, content).text : before);
-    this.#refuse(template, fingerprint, why);
+    this.#reject(template, fingerprint, why);
   }
 
-  #refuse(template: TemplateSource, made: string, why: BalancerError): void {
-    this.#refused.set(template.text, { made, why });
+  #reject(template: TemplateSource, made: string, why: BalancerError): void {
+    this.#rejected.set(template.text, { made, why });
     this.#report(why);
   }
 
-  #refusalOf({ template, text, fingerprint }: Configuration): BalancerError | undefined {
-    const refusal = this.#refused.get(template.text);
-    return refusal && [text, fingerprint].includes(refusal.made) ? refusal.why : undefined;
+  #findRejection({ template, text, fingerprint }: Configuration): BalancerError | undefined {
+    const rejection = this.#rejected.get(template.text);
+    return rejection && [text, fingerprint].includes(rejection.made) ? rejection.why : undefined;
   }
 
   #report(problem: Error | undefined): void {

@@ -3,15 +3,16 @@ import { HTTPS_PORT } from '../ports.ts';
 import { type Server, WEB } from '../server.ts';
 
 /**
- * The names of the services' backends in HAProxy's configuration, and of the frontends for ports: `*:5432`, or `tls*:5432`
- * where connections by TLS are told apart by their host, or `internal*:3000` for calls by name. HAProxy has to reload for a new one.
+ * The names of the service backends and port frontends in HAProxy's configuration. A port is `*:5432` for
+ * plain TCP, `tls*:5432` for routing by SNI, or `internal*:3000` for calls by name. Adding a name requires a
+ * reload.
  */
 export type BackendsAndPorts = ReadonlySet<string>;
 
-/** Every configuration has this much. */
+/** The minimum that every configuration contains. */
 export const WEB_ALONE: BackendsAndPorts = new Set([WEB]);
 
-/** HAProxy reads the names from one line and prints them in one answer; both may have 16 KiB. */
+/** HAProxy reads the names from one line and prints them in one response. Both are limited to 16 KiB. */
 const NAMES_BYTES_MAX = 8_192;
 
 const PORT = /^(?:tls|internal)?\*:(\d+)$/;
@@ -38,15 +39,12 @@ export function isTlsPort(name: string): boolean {
   return name.startsWith('tls*:');
 }
 
-/**
- * Whether a route asks for a port that the balancer has itself. That of HTTPS can be shared with services that decrypt
- * their own hosts.
- */
+/** Whether a route conflicts with one of the balancer's own ports. TLS passthrough routes can share the HTTPS port. */
 export function isOwnPort({ port, by }: PortRoute, ownPorts: readonly number[]): boolean {
   return ownPorts.includes(port) && !(by === 'sni' && port === HTTPS_PORT);
 }
 
-/** The backend and the ports that a node's server needs, without the balancer's own ports, which are refused. */
+/** The backend and ports that a node's server needs. Routes to the balancer's own ports are omitted. */
 export function backendAndPortsOf(
   { backend, routes }: Pick<Server, 'backend'> & { readonly routes: readonly ServiceRoute[] },
   ownPorts: readonly number[],
@@ -56,23 +54,23 @@ export function backendAndPortsOf(
   return [backend, ...new Set(names)];
 }
 
-type Asking = Parameters<typeof backendAndPortsOf>[0];
+type RoutedServer = Parameters<typeof backendAndPortsOf>[0];
 
-export function neededBy(servers: readonly Asking[], ownPorts: readonly number[]): BackendsAndPorts {
+export function neededBy(servers: readonly RoutedServer[], ownPorts: readonly number[]): BackendsAndPorts {
   const names = new Set(servers.flatMap((server) => backendAndPortsOf(server, ownPorts)));
   for (const name of lostPorts(servers)) names.delete(name);
   return names;
 }
 
 /**
- * The names of ports that cannot be had: another service asked first for the same port in the other way, for all connections
- * or for those by TLS to its host.
+ * Returns the port names that lose a conflict. A port serves either plain TCP or routing by SNI, whichever
+ * was requested first.
  */
-export function lostPorts(services: readonly Pick<Asking, 'routes'>[]): ReadonlySet<string> {
+export function lostPorts(services: readonly Pick<RoutedServer, 'routes'>[]): ReadonlySet<string> {
   const first = new Map<string, number>();
   for (const { route, since } of services.flatMap(({ routes }) => routes)) {
-    const asked = portRouteOf(route);
-    const name = asked && portName(asked.port, asked.by);
+    const requested = portRouteOf(route);
+    const name = requested && portName(requested.port, requested.by);
     if (name !== undefined) first.set(name, Math.min(since, first.get(name) ?? since));
   }
   const lost = [...first].filter(([name, since]) => {
@@ -82,7 +80,7 @@ export function lostPorts(services: readonly Pick<Asking, 'routes'>[]): Readonly
   return new Set(lost.map(([name]) => name));
 }
 
-/** Whether HAProxy can have this many names. */
+/** Whether the names fit within HAProxy's size limit. */
 export function fit(names: Iterable<string>): boolean {
   return Buffer.byteLength([...names].join('/')) <= NAMES_BYTES_MAX;
 }

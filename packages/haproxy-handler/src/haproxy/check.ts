@@ -4,7 +4,7 @@ import { alertsIn } from './output.ts';
 
 const run = promisify(execFile);
 
-/** Why HAProxy rejects a configuration file, or undefined. Rejects when HAProxy could not be asked. */
+/** Returns why a configuration file is invalid, or undefined. Throws if the check itself fails. */
 export async function checkConfiguration(path: string): Promise<string | undefined> {
   try {
     await run('/usr/sbin/haproxy', ['-c', '-f', path]);

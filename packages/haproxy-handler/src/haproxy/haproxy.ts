@@ -15,24 +15,24 @@ import {
 } from './output.ts';
 import type { CurrentServer, HaproxyState, LoadBalancer, Step } from './state.ts';
 
-/** HAProxy answers in under a millisecond, but may have to wait for the CPU. */
-const ANSWER_LIMIT_MS = 5_000;
+/** HAProxy responds in under a millisecond, but may have to wait for the CPU. */
+const RESPONSE_TIMEOUT_MS = 5_000;
 /** A configuration with thousands of servers takes seconds to load. */
-const RELOAD_LIMIT_MS = 30_000;
+const RELOAD_TIMEOUT_MS = 30_000;
 
-/** Only a reload passes on the servers' states. A process that starts otherwise must not read old ones. */
+/** Server states are carried over only for a reload. Any other start must not load stale ones. */
 const NO_STATES = '1\n# be_id be_name srv_id srv_name srv_addr\n';
 
-/** Of all proxies (-1) the backends and servers (2 + 4), and all of these (-1). */
+/** The arguments select all proxies (-1), their backends and servers (2 + 4), and all server IDs (-1). */
 const SHOW_LOADS = 'show stat -1 6 -1';
 
 /** HAProxy takes up to 16 KiB for a command with its payload. */
 const ROUTES_BYTES_MAX = 8_192;
 
-/** The beginning of the answer when the process has ended. */
-const ENDED = "Can't find the target PID";
+/** The start of the master's response if the target process has exited. */
+const EXITED = "Can't find the target PID";
 
-/** The prefix of a master's command for the process that accepts new connections. */
+/** The master CLI prefix that sends a command to the current worker. */
 const CURRENT = '@1';
 
 export interface HaproxyOptions {
@@ -45,8 +45,8 @@ export interface HaproxyOptions {
 }
 
 /**
- * The HAProxy of this container, by its master's socket. That is set on the command line, so it does not depend on the
- * configuration, and it also reaches the processes from before a reload.
+ * Controls this container's HAProxy through the master socket. That socket is set on the command line, so it
+ * does not depend on the configuration, and it also reaches old workers after a reload.
  */
 export class Haproxy implements LoadBalancer {
   readonly #options: HaproxyOptions;
@@ -59,7 +59,7 @@ export class Haproxy implements LoadBalancer {
     const { worker, oldWorkers } = await this.#processes();
     if (worker === undefined)
       throw new BalancerError('HAPROXY_UNREACHABLE', 'No HAProxy process is accepting connections');
-    // By its process ID, as a process that replaces it does not know its requests in flight.
+    // Address the worker by PID, because a successor would not report this worker's requests in flight.
     const [state, variable, loads, map, ...oldLoads] = await Promise.all([
       this.#askWorker(worker, 'show servers state'),
       this.#askWorker(worker, `get var ${FINGERPRINT_VARIABLE}`),
@@ -142,7 +142,7 @@ export class Haproxy implements LoadBalancer {
     await this.#command(`del server ${keyOf(server)}`, /^Server deleted/);
   }
 
-  /** Replaces a map at once: a request gets either the old or the new entries. */
+  /** Replaces a map atomically: a request gets either the old or the new entries. */
   async replaceMap(file: string, entries: ReadonlyMap<string, string>): Promise<void> {
     const version = parseNewVersion(await this.ask(`prepare map ${file}`));
     for (const lines of inParts([...entries].map(([key, value]) => `${key} ${value}`))) {
@@ -151,12 +151,12 @@ export class Haproxy implements LoadBalancer {
     await this.#command(`commit map @${version} ${file}`);
   }
 
-  /** Sends a command to the process that accepts new connections. @returns the answer, also a refusal */
+  /** Sends a command to the current worker and returns the response, even if it is an error message. */
   ask(command: string): Promise<string> {
     return this.#ask(`${CURRENT} ${command}`);
   }
 
-  /** Writes the files without which HAProxy does not start. Throws `FileError`. */
+  /** Writes the files that HAProxy needs to start. Throws `FileError`. */
   async prepare(): Promise<void> {
     const { routesFile, ratesFile } = this.#options;
     await this.#writeStates(NO_STATES);
@@ -165,12 +165,12 @@ export class Haproxy implements LoadBalancer {
   }
 
   async reload(): Promise<void> {
-    // Without them, the new process would treat servers as up that are down.
+    // Without the saved states, the new worker would send requests to servers that are down.
     await this.#writeStates(`${await this.#ask(`${CURRENT} show servers state`)}\n`);
-    const answer = await askMaster(this.#options.masterSocket, 'reload', RELOAD_LIMIT_MS);
+    const response = await askMaster(this.#options.masterSocket, 'reload', RELOAD_TIMEOUT_MS);
     await this.#writeStates(NO_STATES);
-    if (answer.startsWith('Success=1')) return;
-    throw new BalancerError('START_FAILED', `HAProxy failed to reload: ${alertsIn(answer)}`);
+    if (response.startsWith('Success=1')) return;
+    throw new BalancerError('START_FAILED', `HAProxy failed to reload: ${alertsIn(response)}`);
   }
 
   async #writeStates(text: string): Promise<void> {
@@ -179,19 +179,19 @@ export class Haproxy implements LoadBalancer {
 
   async #askWorker(pid: number, command: string): Promise<string> {
     const text = await this.#ask(`@!${pid} ${command}`);
-    if (!text.startsWith(ENDED)) return text;
+    if (!text.startsWith(EXITED)) return text;
     throw new BalancerError('HAPROXY_UNREACHABLE', `HAProxy process ${pid} has exited`);
   }
 
   /**
-   * Sends a command to a process that may end at any time, such as one from before a reload.
+   * Sends a command to a worker that may exit at any time, such as an old worker after a reload.
    *
-   * @returns an empty answer when it has ended
+   * @returns an empty string if the worker has exited
    */
   async #askOld(pid: number, command: string): Promise<string> {
     try {
       const text = await this.#ask(`@!${pid} ${command}`);
-      return text.startsWith(ENDED) ? '' : text;
+      return text.startsWith(EXITED) ? '' : text;
     } catch (error) {
       const { worker, oldWorkers } = await this.#processes();
       if (worker === pid || oldWorkers.includes(pid)) throw error;
@@ -205,10 +205,10 @@ export class Haproxy implements LoadBalancer {
       .flat()
       .map((command) => `${CURRENT} ${command}`)
       .join('; ');
-    const answer = await this.#ask(line);
-    if (success.test(answer)) return;
-    const code = /still has connections/.test(answer) ? 'SERVER_BUSY' : 'STEP_REFUSED';
-    throw new BalancerError(code, `HAProxy rejected "${line}": ${answer.replace(/\.$/, '')}`);
+    const response = await this.#ask(line);
+    if (success.test(response)) return;
+    const code = /still has connections/.test(response) ? 'SERVER_BUSY' : 'STEP_REFUSED';
+    throw new BalancerError(code, `HAProxy rejected "${line}": ${response.replace(/\.$/, '')}`);
   }
 
   async #processes(): Promise<ReturnType<typeof parseProcesses>> {
@@ -216,7 +216,7 @@ export class Haproxy implements LoadBalancer {
   }
 
   #ask(command: string): Promise<string> {
-    return askMaster(this.#options.masterSocket, command, ANSWER_LIMIT_MS);
+    return askMaster(this.#options.masterSocket, command, RESPONSE_TIMEOUT_MS);
   }
 }
 

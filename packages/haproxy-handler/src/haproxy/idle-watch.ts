@@ -1,10 +1,10 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { HaproxyState } from './state.ts';
 
-/** The interval at which HAProxy is read while a call waits. */
+/** The poll interval while a caller is waiting. */
 const READ_EVERY_MS = 40;
 
-/** Waits until HAProxy has no request in flight at a server. All waiting calls share the readings. */
+/** Waits until a server has no requests in flight. Concurrent callers share each poll of HAProxy. */
 export class IdleWatch {
   readonly #read: () => Promise<HaproxyState>;
   #next: Promise<HaproxyState | undefined> | undefined;
@@ -14,8 +14,8 @@ export class IdleWatch {
   }
 
   /**
-   * Resolves with 0 as soon as no HAProxy process has a request in flight there, or with their number when the signal
-   * aborts. Before HAProxy has answered, that number is unknown.
+   * Resolves to 0 as soon as no worker has a request in flight to the server, or to the last count when the
+   * signal aborts. Until HAProxy has responded, the count is assumed to be 1.
    */
   async untilIdle(name: string, signal: AbortSignal): Promise<number> {
     let inFlight = 1;
@@ -27,7 +27,7 @@ export class IdleWatch {
     return inFlight;
   }
 
-  /** Whether the next reading shows nothing in flight there. */
+  /** Whether the next poll shows no requests in flight to the server. */
   async isIdle(name: string): Promise<boolean> {
     const state = await this.#shared();
     return state !== undefined && inFlightAt(state, name) === 0;

@@ -13,7 +13,7 @@ import {
 
 /** A fake HAProxy for tests that behaves as documented, and can be made to fail. */
 export class InMemoryHaproxy implements LoadBalancer {
-  /** By `keyOf`. */
+  /** Keyed by `keyOf`. */
   servers = new Map<string, CurrentServer>();
   configured: BackendsAndPorts = WEB_ALONE;
   routeMap: RouteMap | undefined = new Map();
@@ -23,7 +23,7 @@ export class InMemoryHaproxy implements LoadBalancer {
   reloads = 0;
   readings = 0;
   fingerprint: string | undefined;
-  /** Streams of clients without a server. */
+  /** The number of client streams that have no server yet. */
   waiting = 0;
   isDown = false;
   /** The error of the next step or reload. */
@@ -90,7 +90,7 @@ export class InMemoryHaproxy implements LoadBalancer {
     this.reloads += 1;
   }
 
-  /** Changes a server as a command by hand, a client or a check does. */
+  /** Simulates the effect of a manual command, a client or a health check on a server. */
   change(name: string, change: Partial<CurrentServer>): void {
     const server = this.server(name);
     if (!server) throw new Error(`no server ${name}`);

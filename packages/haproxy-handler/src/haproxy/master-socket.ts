@@ -2,12 +2,12 @@ import { connect } from 'node:net';
 import { BalancerError } from '../errors.ts';
 
 /**
- * Sends one command to HAProxy's master and returns the answer. Each command has its own connection, which the master
- * closes after its answer, so that answers cannot be mixed up.
+ * Sends one command to HAProxy's master and returns the response. Each command has its own connection, which
+ * the master closes afterwards, so responses cannot be mixed up.
  *
- * Throws `BalancerError` HAPROXY_UNREACHABLE when there is no whole answer within `limitMs`.
+ * Throws `BalancerError` HAPROXY_UNREACHABLE if no complete response arrives within `timeoutMs`.
  */
-export function askMaster(path: string, command: string, limitMs: number): Promise<string> {
+export function askMaster(path: string, command: string, timeoutMs: number): Promise<string> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
     const fail = (cause: Error | string) => {
@@ -15,13 +15,13 @@ export function askMaster(path: string, command: string, limitMs: number): Promi
       reject(new BalancerError('HAPROXY_UNREACHABLE', describeFailure(path, cause), { cause }));
     };
     const socket = connect(path);
-    // For the whole answer, as a socket's own timeout starts again with each chunk.
-    const timer = setTimeout(() => fail(`no response to "${command}" within ${limitMs} ms`), limitMs);
+    // This timer covers the whole response. A socket timeout would restart with each chunk.
+    const timer = setTimeout(() => fail(`no response to "${command}" within ${timeoutMs} ms`), timeoutMs);
     socket
       .on('connect', () => socket.end(`${command}\n`))
       .on('data', (chunk) => chunks.push(chunk))
       .on('error', fail)
-      // An answer has one line at least, if an empty one.
+      // Even an empty response contains a newline.
       .on('end', () =>
         chunks.length > 0
           ? resolve(Buffer.concat(chunks).toString().trim())

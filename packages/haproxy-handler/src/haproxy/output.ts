@@ -3,14 +3,14 @@ import { type BackendsAndPorts, WEB_ALONE } from './backends-and-ports.ts';
 import type { CurrentServer, RouteMap } from './state.ts';
 
 /**
- * HAProxy's own variable for the fingerprint of the configuration that it has read, and the names of its backends and
- * ports, as `FINGERPRINT/web/shop/*:5432`. So it can always be asked what a process runs.
+ * The HAProxy variable that identifies the configuration that a worker runs. It holds the fingerprint and the
+ * names of the backends and ports: `FINGERPRINT/web/shop/*:5432`.
  */
 export const FINGERPRINT_VARIABLE = 'proc.rollcall_fingerprint';
 
-/** HAProxy's processes, by number. */
+/** The PIDs of HAProxy's workers. */
 export interface Processes {
-  /** The one that accepts new connections; undefined while there is none. */
+  /** The worker that accepts new connections; undefined while there is none. */
   readonly worker: number | undefined;
   readonly oldWorkers: readonly number[];
 }
@@ -113,7 +113,7 @@ export function parseProcesses(text: string): Processes {
   return { worker: workers[0], oldWorkers };
 }
 
-/** Reads `get var` of the fingerprint's variable; no fingerprint where the configuration is not one of ours. */
+/** Parses `get var` for the fingerprint variable, which only a generated configuration sets. */
 export function parseFingerprint(text: string): {
   fingerprint: string | undefined;
   configured: BackendsAndPorts;
@@ -122,7 +122,7 @@ export function parseFingerprint(text: string): {
   return { fingerprint, configured: names === '' ? WEB_ALONE : new Set(names.slice(1).split('/')) };
 }
 
-/** Reads `show map`; undefined where HAProxy uses no such map. */
+/** Parses `show map`. Returns undefined if the configuration does not use the map. */
 export function parseRouteMap(text: string): RouteMap | undefined {
   if (text.startsWith('Unknown map')) return undefined;
   const lines = text.split('\n').filter((line) => line !== '');
@@ -143,20 +143,20 @@ export function parseNewVersion(text: string): string {
 }
 
 /**
- * How many streams of clients `show sess` lists: requests in flight, those that wait for a server included, and TCP
- * connections. Not connections that are idle between two requests, nor those to the master and its command line.
+ * Counts the client streams in `show sess`: TCP connections and requests in flight, including those that wait
+ * for a server. Idle keep-alive connections and CLI sessions do not count.
  */
 export function countStreams(text: string): number {
   return text.split('\n').filter((line) => /^0x.* fe=/.test(line) && !/ fe=(GLOBAL|MASTER) /.test(line))
     .length;
 }
 
-/** Why a start or a reload failed, from what HAProxy printed; the whole text where no line is marked as an alert. */
+/** Extracts the cause of a failed start or reload from HAProxy's output. Without alerts, returns all of it. */
 export function alertsIn(text: string): string {
   const alerts = [...text.matchAll(/^\[ALERT\]\s+\(\d+\) : (.*)$/gm)].map(([, alert = '']) =>
     alert.replace(/^config : /, '').replace(/\.$/, ''),
   );
-  // The last lines only say that there were errors before them.
+  // Skip the summary lines, which only report that there were errors.
   const telling = alerts.filter((alert) => !/^(Error\(s\) found|Fatal errors found)/.test(alert));
   return (telling.length > 0 ? telling : alerts).join('; ') || text.trim();
 }

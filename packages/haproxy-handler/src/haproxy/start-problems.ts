@@ -4,10 +4,10 @@ import { BalancerError } from '../errors.ts';
 
 const LIMITS_FILE = '/proc/self/limits';
 
-/** HAProxy's minimum for the built-in template: two for each of a hundred connections, and its own. */
+/** The built-in template needs two file descriptors for each of 100 connections, plus HAProxy's own. */
 const OPEN_FILES_MIN = 256;
 
-/** The built-in template's pipes take 512, which a smaller limit needs for connections. */
+/** The built-in template's pipes use 512 file descriptors. Below this limit, connections need them. */
 const OPEN_FILES_FOR_SPLICING = 4_096;
 
 async function openFilesLimit(limits: string): Promise<number> {
@@ -27,15 +27,15 @@ export async function openFilesProblem(limits = LIMITS_FILE): Promise<BalancerEr
 }
 
 /**
- * Why a TCP port is not available, or undefined. It is checked before HAProxy tries, as a failed reload may lose
- * requests: the failing process has listened for a moment, too (measured).
+ * Returns why a TCP port is unavailable, or undefined. This runs before HAProxy binds the port, because a
+ * failed reload can lose requests: the failing process also listens for a moment (measured).
  */
 export function portProblem(port: number): Promise<string | undefined> {
   const server = createServer((socket) => socket.destroy());
   return listenProblem(server, { port, host: '0.0.0.0' });
 }
 
-/** HAProxy does not start with an address that it cannot have, and a kernel may have no IPv6 at all. */
+/** HAProxy fails to start if it cannot bind an address, and the kernel may lack IPv6. */
 export async function canListenOnIpv6(): Promise<boolean> {
   return (await listenProblem(createServer(), { port: 0, host: '::', ipv6Only: true })) === undefined;
 }

@@ -6,40 +6,38 @@ import type { BackendsAndPorts } from './backends-and-ports.ts';
 export interface HaproxyState {
   /** The process that accepts new connections. It changes with a reload or a restart. */
   readonly worker: number;
-  /** The fingerprint of its configuration; undefined when the handler has not written that. */
+  /** The fingerprint of the worker's configuration; undefined if the handler did not generate it. */
   readonly fingerprint: string | undefined;
-  /** Processes from before a reload that still finish their connections. */
+  /** Workers from before a reload that are still finishing their connections. */
   readonly oldWorkers: readonly number[];
   /** The services' backends and ports in its configuration. */
   readonly configured: BackendsAndPorts;
-  /** Undefined where its configuration uses no map of routes. */
+  /** Undefined if the configuration does not use the route map. */
   readonly routeMap: RouteMap | undefined;
   /** The servers of the configured backends, by `keyOf`. */
   readonly servers: ReadonlyMap<string, CurrentServer>;
 }
 
-/** A server as HAProxy has it. */
+/** A server as HAProxy reports it. */
 export interface CurrentServer extends Omit<Server, 'mode'> {
   /** This package never sets `drain`, but users may. */
   readonly mode: Mode | 'drain';
   /** HAProxy's check finds it up, or has not run yet. */
   readonly up: boolean;
-  /** HAProxy's check of it is on. */
+  /** Whether its health check is enabled. */
   readonly checked: boolean;
-  /** Requests that are not answered yet, queued ones included, over all of HAProxy's processes. */
+  /** Active and queued requests, summed over all workers. */
   readonly inFlight: number;
-  /** Requests that it got from the current process. */
+  /** The total number of requests that the current worker has sent to it. */
   readonly requests: number;
 }
 
-/**
- * The backend that each key of HAProxy's map of routes leads to. It also has the settings of services: see `settingsKey`.
- */
+/** Maps route keys to backends. It also holds service settings; see `settingsKey`. */
 export type RouteMap = ReadonlyMap<string, string>;
 
 /** One change of HAProxy's servers or routes. */
 export type Step =
-  /** Adds the server in its mode. In `ready` it gets requests at once, as its node has checked the app. */
+  /** A server that is added as `ready` gets requests immediately, because its node has checked the app. */
   | { readonly do: 'add'; readonly server: Server }
   | (ServerName & { readonly do: 'set-address'; readonly address: string; readonly port: number })
   | (ServerName & { readonly do: 'set-weight'; readonly weight: number })
@@ -48,20 +46,18 @@ export type Step =
   /** Marks the server as up until HAProxy's next check. */
   | (ServerName & { readonly do: 'mark-up' })
   | (ServerName & { readonly do: 'delete' })
-  /** Replaces all routes at once. */
+  /** Replaces all routes atomically. */
   | { readonly do: 'set-routes'; readonly routeMap: RouteMap };
 
 type ServerName = Pick<Server, 'backend' | 'name'>;
 
-/** The interface to HAProxy. Throws `BalancerError` HAPROXY_UNREACHABLE when it does not answer. */
+/** The interface to HAProxy. Throws `BalancerError` HAPROXY_UNREACHABLE when it does not respond. */
 export interface LoadBalancer {
-  /**
-   * Takes the longer the more servers there are. Throws `BACKEND_MISSING` where the configuration has no backend `web`.
-   */
+  /** Slow with many servers. Throws `BACKEND_MISSING` if the configuration has no backend `web`. */
   read(): Promise<HaproxyState>;
-  /** The process that takes new connections; undefined where there is none. */
+  /** The PID of the worker that accepts new connections; undefined if there is none. */
   currentWorker(): Promise<number | undefined>;
-  /** Requests and streams that clients have in flight anywhere in HAProxy, over all of its processes. */
+  /** Counts the client requests and TCP connections in flight across all workers. */
   countStreams(): Promise<number>;
   /** Throws `STEP_REFUSED`, or `SERVER_BUSY` for a delete that has to wait. */
   apply(step: Step): Promise<void>;
@@ -69,23 +65,19 @@ export interface LoadBalancer {
   reload(): Promise<void>;
 }
 
-/**
- * How a route is looked up in HAProxy's map: as the beginning of `HOST/PATH/`, so that only whole parts of a path
- * match.
- */
+/** Returns a route's map key. It is matched as a prefix of `HOST/PATH/`, so only whole path segments match. */
 export function mapKey(route: Route): string {
   return tcpPortOf(route) !== undefined || route.endsWith('/') ? route : `${route}/`;
 }
 
-/** No request has such a key: hosts are compared in lower case. */
+/** No request can match this key, because hosts are compared in lowercase. */
 export function settingsKey(backend: string): string {
   return `${backend}=SET`;
 }
 
-/** In the map while any route is for all hosts below a domain. */
+/** The map contains this key while there is a wildcard route. */
 export const WILDCARDS_KEY = settingsKey('');
 
-/** Whether both lead the same requests to the same backends. */
 export function areSameRoutes(one: RouteMap, other: RouteMap): boolean {
   return one.size === other.size && [...one].every(([key, backend]) => other.get(key) === backend);
 }

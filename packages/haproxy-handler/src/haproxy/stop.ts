@@ -27,11 +27,11 @@ export async function stopHaproxy(
   const down = services.down('haproxy').finally(() => {
     isDown = true;
   });
-  // HAProxy mostly ends during this pause. A command to an ending process would be an alert in its master's log.
+  // HAProxy usually exits during this pause. A command to an exiting worker would make the master log an alert.
   const budgetMs = deadline - steadyNow();
   const firstPauseMs = Math.max(0, Math.min(idleClientsMs ?? idleTimeFor(budgetMs), budgetMs / 2));
   await Promise.race([pause(firstPauseMs), down, over]);
-  // Unknown until HAProxy has answered.
+  // Unknown until HAProxy has responded.
   let inFlight: number | undefined;
   const count = async () => {
     inFlight = await haproxy.countStreams().catch(() => inFlight);

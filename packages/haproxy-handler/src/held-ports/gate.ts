@@ -6,7 +6,10 @@ import type { HeldPort } from './parse.ts';
 /** After this time, serving what is known is better than letting clients wait any longer. */
 const PREPARATION_MS = 20_000;
 
-/** A balancer's problem until it serves its holders. Swarm stops a task's predecessor as soon as there is none. */
+/**
+ * The balancer is unhealthy until it serves its held ports, because Swarm stops the old task as soon as the
+ * new one is healthy.
+ */
 export const NOT_ACCEPTING = 'it does not accept clients yet';
 
 export interface GateOptions {

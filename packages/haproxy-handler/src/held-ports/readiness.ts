@@ -13,7 +13,7 @@ export interface Preparation {
   readonly servesCertificates: boolean;
 }
 
-/** What a balancer lacks to respond as one that has been running does; undefined if nothing. */
+/** Returns what a new balancer still needs before it can serve clients; undefined if it is ready. */
 export function missingToServe(preparation: Preparation): string | undefined {
   const { knowsMembers, state, needed, unavailable, nodes, servesCertificates } = preparation;
   if (!knowsMembers) return 'the members';

@@ -13,11 +13,11 @@ export interface HistoryEntry {
   /** ISO 8601, to the millisecond. */
   readonly at: string;
   readonly what: EventName;
-  /** The cause, to be read after the node's name. */
+  /** Worded to follow the node's name. */
   readonly cause: string;
 }
 
-/** Limits: events of a node, and nodes. */
+/** The number of events that are kept per node. */
 const ENTRIES_MAX = 30;
 const NODES_MAX = 200;
 
@@ -26,25 +26,22 @@ const HistoryFile = v.record(
   v.array(v.object({ at: v.string(), what: v.string(), cause: v.string() })),
 );
 
-/**
- * Records the events of the nodes: in the log, and for `rollcall why` in a file that exists as long as the container
- * runs.
- */
+/** Logs node events, and stores them for `rollcall why` in a file that lasts until the container stops. */
 export class EventHistory {
   readonly #path: string;
   readonly #log: Log;
-  /** In the order of their last events. */
+  /** Ordered by each node's latest event, oldest first. */
   readonly #entries = new Map<string, HistoryEntry[]>();
   readonly #traffic = new TrafficEvents();
-  readonly #refusedNodes = new LastingRefusals<{ reason: string; nodes: readonly string[] }>();
-  readonly #refusedRoutes = new LastingRefusals<Routing['refused'][number]>();
+  readonly #rejectedNodes = new LastingRefusals<{ reason: string; nodes: readonly string[] }>();
+  readonly #rejectedRoutes = new LastingRefusals<Routing['refused'][number]>();
 
   constructor(path: string, log: Log) {
     this.#path = path;
     this.#log = log;
   }
 
-  /** Loads the history of the earlier handler. */
+  /** Loads the history of the previous handler. */
   async load(): Promise<void> {
     const text = await readIfPresent(this.#path);
     const parsed = v.safeParse(v.pipe(v.string(), v.parseJson(), HistoryFile), text ?? '{}');
@@ -63,7 +60,7 @@ export class EventHistory {
     return Object.fromEntries(this.#entries);
   }
 
-  /** How long a first request has been expected, which only HAProxy's counters show; undefined if none is. */
+  /** How long the newest node has been waiting for its first request; undefined if no node is waiting. */
   get expectingForMs(): number | undefined {
     return this.#traffic.expectingForMs(steadyNow());
   }
@@ -75,16 +72,16 @@ export class EventHistory {
     if (what === 'applied') this.#traffic.expectFirstRequest(node, steadyNow());
   }
 
-  /** Records the events that follow from HAProxy's counters, and lasting refusals. */
+  /** Records the events that HAProxy's counters reveal, and rejections that have persisted. */
   recordState({ registered, refused, routing, current }: BalancerState): void {
     const now = steadyNow();
     for (const event of current ? this.#traffic.read(registered, current) : []) this.record(event);
-    const refusedNodes = refused.map(({ name, reason }) => ({ reason, nodes: [name] }));
-    for (const { refusal, nodes } of this.#refusedNodes.update(refusedNodes, now))
+    const rejectedNodes = refused.map(({ name, reason }) => ({ reason, nodes: [name] }));
+    for (const { refusal, nodes } of this.#rejectedNodes.update(rejectedNodes, now))
       for (const node of nodes) this.record({ node, what: 'refused', cause: refusal.reason });
-    for (const { refusal, nodes, isNew } of this.#refusedRoutes.update(routing.refused, now)) {
+    for (const { refusal, nodes, isNew } of this.#rejectedRoutes.update(routing.refused, now)) {
       const { service, route, reason, heldBy } = refusal;
-      // In a log line, `service` is the service that logs.
+      // The log field `service` is reserved for the s6 service that writes the line.
       const line = { event: 'claim-refused', claimant: service, route, reason, heldBy };
       if (isNew) this.#log.warn(line, `${service} cannot use the route ${route}: it ${reason}`);
       const cause = `cannot use the route ${route} for ${service}: it ${reason}`;

@@ -1,6 +1,6 @@
 /**
- * A refusal is reported after this time, as a new node may not have its tags yet, and services that start together may
- * exchange their routes.
+ * A rejection is reported only after this delay, because a new node may not have its tags yet, and routes may
+ * move between services that start together.
  */
 const LASTING_MS = 3_000;
 
@@ -10,18 +10,19 @@ interface Known {
   readonly reported: Set<string>;
 }
 
-/** Finds the refusals that last. Each is reported once for each of its nodes. */
+/** Tracks rejections that persist, and reports each one once per node. */
 export class LastingRefusals<T extends { readonly nodes: readonly string[] }> {
   #known = new Map<string, Known>();
 
   /**
-   * @param refusals all that there are now
-   * @returns those to report: `nodes` are those that it was not reported for, `isNew` is false where it was for others
+   * @param rejections all current rejections
+   * @returns those to report, each with its unreported `nodes`; `isNew` is false if it has already been
+   *   reported for other nodes
    */
-  update(refusals: readonly T[], now: number): { refusal: T; nodes: string[]; isNew: boolean }[] {
+  update(rejections: readonly T[], now: number): { refusal: T; nodes: string[]; isNew: boolean }[] {
     const before = this.#known;
     this.#known = new Map();
-    return refusals.flatMap((refusal) => {
+    return rejections.flatMap((refusal) => {
       const key = JSON.stringify({ ...refusal, nodes: undefined });
       const known = before.get(key) ?? { since: now, reported: new Set() };
       this.#known.set(key, known);

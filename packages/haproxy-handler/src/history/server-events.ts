@@ -11,7 +11,7 @@ export type EventName =
   | 'first-request'
   /** The cluster reports it as failed. */
   | 'suspected'
-  /** This balancer does not reach it. */
+  /** This balancer cannot reach it. */
   | 'unreachable'
   | 'draining'
   | 'drained'
@@ -22,11 +22,11 @@ export type EventName =
 export interface NodeEvent {
   readonly node: string;
   readonly what: EventName;
-  /** To be read after the node's name. */
+  /** Worded to follow the node's name. */
   readonly cause: string;
 }
 
-/** The events between two lists of servers. */
+/** Derives events from the differences between two server lists. */
 export function serverEvents(
   before: readonly RegisteredServer[],
   after: Pick<Registration, 'servers' | 'removed'>,

@@ -2,12 +2,12 @@ import type { HaproxyState } from '../haproxy/state.ts';
 import { keyOf, type RegisteredServer } from '../server.ts';
 import type { NodeEvent } from './server-events.ts';
 
-/** For how long a node's first request is expected at any moment. */
+/** How long the balancer polls more often for a new node's first request. */
 const EXPECTED_MS = 3_000;
 
 interface Expected {
   readonly since: number;
-  /** Requests that the node had got before; undefined until HAProxy was read again. */
+  /** The server's request count when it entered rotation; undefined until HAProxy has been read again. */
   readonly before?: number;
 }
 
@@ -21,7 +21,7 @@ export class TrafficEvents {
   #drained = new Set<string>();
   #last: HaproxyState | undefined;
 
-  /** A node has just been put into rotation. */
+  /** Call this when a node enters rotation. */
   expectFirstRequest(node: string, now: number): void {
     this.#expected.set(node, { since: now });
   }
@@ -58,7 +58,7 @@ export class TrafficEvents {
       }
       if (mode === 'ready') continue;
       const instance = `${node} ${boot}`;
-      // A count from before it left the rotation does not apply.
+      // Only trust a count that was read after the server left rotation.
       const isIdle = had?.mode === 'maint' && has?.inFlight === 0;
       if (drained.has(instance) || isIdle) this.#drained.add(instance);
       if (isIdle && !drained.has(instance))

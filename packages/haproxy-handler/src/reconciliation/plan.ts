@@ -1,11 +1,10 @@
 import { areSameRoutes, type CurrentServer, type RouteMap, type Step, targetOf } from '../haproxy/state.ts';
 import { keyOf, type Server } from '../server.ts';
 
-/** A desired server. */
 export interface DesiredServer extends Server {
   /** HAProxy's server belongs to an earlier instance of the node, so its check result is out of date. */
   readonly isNewInstance?: boolean;
-  /** HAProxy's server speaks another protocol, which cannot be changed: it is deleted, and added by a later plan. */
+  /** HAProxy cannot change a server's protocol, so the server is deleted and a later plan adds it again. */
   readonly isOutdated?: boolean;
 }
 
@@ -13,9 +12,9 @@ export interface PlanInput {
   readonly desired: readonly DesiredServer[];
   readonly routeMap: RouteMap;
   readonly current: {
-    /** By `keyOf`. */
+    /** Keyed by `keyOf`. */
     readonly servers: ReadonlyMap<string, CurrentServer>;
-    /** Undefined where HAProxy's configuration uses no map of routes. */
+    /** Undefined if HAProxy's configuration does not use the route map. */
     readonly routeMap: RouteMap | undefined;
   };
 }
@@ -43,17 +42,17 @@ export function planSteps({ desired, routeMap, current }: PlanInput): Step[] {
 }
 
 /**
- * The steps that are only needed because HAProxy was changed by others.
+ * Returns the steps that only correct drift: changes to HAProxy that the handler did not make.
  *
- * @param input with the last known state of HAProxy
+ * @param input contains HAProxy's last known state
  */
 export function unexpectedSteps(steps: readonly Step[], input: PlanInput): Step[] {
   const describe = (step: Step) => `${step.do} ${targetOf(step)}`;
   const expected = new Set(planSteps(input).map(describe));
   return steps.filter((step) => {
-    // Its last connection has ended meanwhile.
+    // The server's last connection has closed since the previous plan.
     const isLateDelete = step.do === 'delete' && input.current.servers.has(targetOf(step));
-    // It follows from a new instance of the node, whatever HAProxy's state.
+    // A new instance needs this step regardless of HAProxy's state.
     const isForNewInstance = step.do === 'mark-up';
     return !isLateDelete && !isForNewInstance && !expected.has(describe(step));
   });

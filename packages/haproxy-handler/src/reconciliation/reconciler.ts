@@ -44,36 +44,36 @@ export interface ReconcilerOptions {
   readonly log: Log;
   readonly now: () => number;
   readonly nodes: ReachabilityOfNodes;
-  /** The servers and the services without nodes that an earlier handler knew. */
+  /** The servers and the services without nodes that the previous handler knew. */
   readonly registered: readonly RegisteredServer[];
   readonly away: readonly AwayService[];
   readonly onEvent: (event: NodeEvent) => void;
-  /** Backends and ports that HAProxy cannot run -> the reason. */
+  /** Maps each backend or port that HAProxy cannot run to the reason. */
   readonly unavailable: () => ReadonlyMap<string, string>;
   readonly inMaintenance: () => ReadonlySet<string>;
 }
 
 /** The desired and the current state of HAProxy. */
 export interface BalancerState {
-  /** The nodes' servers, in the modes that the nodes ask for. */
+  /** The nodes' servers, in the modes that the nodes request. */
   readonly registered: readonly RegisteredServer[];
   readonly refused: readonly RefusedNode[];
-  /** The desired servers: the same ones, but only those that the balancer reaches are in rotation. */
+  /** The registered servers, with the unreachable ones taken out of rotation. */
   readonly desired: readonly RegisteredServer[];
   readonly routing: Routing;
   /** Services without nodes. */
   readonly away: readonly AwayService[];
-  /** Undefined while HAProxy does not answer. */
+  /** Undefined while HAProxy does not respond. */
   readonly current: HaproxyState | undefined;
   /** Why HAProxy differs from the desired state. */
   readonly problem?: string;
-  /** Changes that HAProxy refused at run time, such as `add s1`. A reload applies them, as they are in its file. */
+  /** Changes that the runtime API rejected, such as `add s1`. A reload applies them from haproxy.cfg. */
   readonly refusedSteps?: readonly string[];
 }
 
 interface Reading {
   readonly current: HaproxyState;
-  /** HAProxy was asked just now. */
+  /** Whether the state was just read from HAProxy rather than cached. */
   readonly isFresh: boolean;
 }
 
@@ -92,7 +92,7 @@ export class Reconciler {
   #settled: readonly RegisteredServer[] | undefined;
   /** The instance of each node that HAProxy's server belongs to. */
   readonly #instances: Map<string, string>;
-  /** What each of HAProxy's servers speaks, by `keyOf`. */
+  /** The protocol of each of HAProxy's servers, keyed by `keyOf`. */
   #protocols: Map<string, RegisteredServer['protocol']>;
   #changes = 0;
 
@@ -108,12 +108,12 @@ export class Reconciler {
     return this.#state;
   }
 
-  /** Steps that were applied so far. */
+  /** The number of steps that have been applied. */
   get changes(): number {
     return this.#changes;
   }
 
-  /** The servers and routes for HAProxy's start. */
+  /** The servers and routes that HAProxy starts with. */
   get content(): ServiceContent {
     const { view, self, reservedPorts } = this.#options;
     const { registered, desired, routing } = this.#state;
@@ -134,9 +134,9 @@ export class Reconciler {
   }
 
   /**
-   * Releases the routes of a removed service, and its failed nodes.
+   * Releases the routes of a removed service, and drops its failed nodes.
    *
-   * @returns false while it has other nodes: then nothing changes
+   * @returns false, without changing anything, if the service still has running nodes
    */
   forget(service: string): Promise<boolean> {
     return this.#options.lock.run(async () => {
@@ -154,10 +154,10 @@ export class Reconciler {
   }
 
   /**
-   * Begins when earlier reconciliations have ended. Never rejects: a problem is in the state.
+   * Runs after earlier reconciliations have finished. Never rejects; a failure is reported in `problem`.
    *
-   * @param mayReadLater applies changes before HAProxy is read, which takes longer the more servers it has. Another
-   *   reconciliation has to follow, which checks failed nodes and deletes servers.
+   * @param mayReadLater plans from the cached state, because reading HAProxy is slow with many servers. A
+   *   full reconciliation must follow, to evaluate failed nodes and delete servers.
    */
   reconcile({ mayReadLater = false } = {}): Promise<BalancerState> {
     return this.#options.lock.run(async () => {
@@ -183,7 +183,7 @@ export class Reconciler {
     const state = this.#decide(current, isFresh);
     const { routeMap } = state.routing;
     const possible = this.#possibleServers(state.desired, current);
-    // A new process has read them from its file.
+    // A new worker has loaded its servers' protocols from haproxy.cfg.
     if (this.#known && this.#known.worker !== current.worker) this.#protocols = protocolsOf(possible);
     const weighted = withSmallestWeights(possible);
     const scope = this.#scopeOf(weighted, { current, isFresh });
@@ -193,7 +193,7 @@ export class Reconciler {
       return isNewInstance || isOutdated ? { ...server, isNewInstance, isOutdated } : server;
     });
     const plan = planSteps({ desired, routeMap, current: { ...current, servers: scope.current } });
-    // Only HAProxy itself knows whether a server has nothing in flight.
+    // Deleting a server requires a fresh count of its requests in flight.
     const steps = isFresh ? plan : plan.filter((step) => step.do !== 'delete');
     if (isFresh && steps.length > 0 && this.#known) {
       const drift = unexpectedSteps(steps, { desired, routeMap, current: this.#known });
@@ -294,7 +294,7 @@ export class Reconciler {
     };
   }
 
-  /** Applies the steps. A refused one does not stop the others. */
+  /** Applies the steps. A rejected step does not stop the others. */
   async #apply(steps: readonly Step[]): Promise<{ applied: Step[]; failures: Map<Step, Error> }> {
     const { haproxy, log } = this.#options;
     const applied: Step[] = [];
@@ -306,12 +306,12 @@ export class Reconciler {
         if (step.do === 'add') this.#protocols.set(keyOf(step.server), step.server.protocol);
         applied.push(step);
       } catch (error) {
-        // Its last connection has not ended yet: a later reconciliation deletes it.
+        // The server still has a connection. A later reconciliation deletes it.
         if (isBalancerError(error, 'SERVER_BUSY')) continue;
         log.warn({ err: error, step }, 'failed to update HAProxy; retrying');
         failures.set(step, error as Error);
         if (isBalancerError(error, 'STEP_REFUSED')) continue;
-        // HAProxy does not answer: it would not answer the next one either.
+        // HAProxy is not responding, so the remaining steps would fail too.
         for (const untried of steps.slice(index + 1)) failures.set(untried, error as Error);
         break;
       }
@@ -358,7 +358,7 @@ function problemOf(
   isFresh: boolean,
 ): Pick<BalancerState, 'problem' | 'refusedSteps'> {
   const [first] = failures.values();
-  // When HAProxy was not read, a step may be refused because HAProxy has changed since.
+  // A step that was planned from the cached state may be rejected only because that state is stale.
   const refused = [...failures].filter(
     ([step, error]) => isFresh && isInFile(step) && isBalancerError(error, 'STEP_REFUSED'),
   );

@@ -5,7 +5,7 @@ import { differences } from '../servers/differences.ts';
 /** The servers that one reconciliation compares with HAProxy's. */
 export interface Scope<S extends Server> {
   readonly desired: readonly S[];
-  /** By `keyOf`. */
+  /** Keyed by `keyOf`. */
   readonly current: ReadonlyMap<string, CurrentServer>;
   /** The nodes that may have lost their server. */
   readonly earlierNodes: readonly string[];

@@ -1,10 +1,10 @@
 import type { Server } from '../server.ts';
 
 /**
- * Servers with the smallest whole weights that have the same ratios in each backend: 1 where all are equal.
+ * Reduces each backend's weights to the smallest integers with the same ratios, so equal weights become 1.
  *
- * HAProxy distributes requests in rounds of 16 times the sum of the weights. When several servers return in the middle of
- * one, some may get nothing before the next: with weights of 100, not one of the first hundreds of requests.
+ * HAProxy distributes requests in rounds of 16 times the sum of the weights. If several servers return during
+ * a round, some may get nothing until the next. With weights of 100, that is hundreds of requests.
  */
 export function withSmallestWeights<S extends Server>(servers: readonly S[]): S[] {
   const divisors = new Map<string, number>();

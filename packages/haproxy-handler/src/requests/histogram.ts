@@ -1,7 +1,7 @@
-/** Counts values by their upper bounds, as Prometheus has it. */
+/** A histogram whose buckets have inclusive upper bounds, as in Prometheus. */
 export class Histogram {
   readonly bounds: readonly number[];
-  /** How many values are in each bound and not in the one before; the last one is for greater values. */
+  /** The count per bucket, not cumulative. The last bucket holds the values above every bound. */
   readonly counts: number[];
   sum = 0;
 
@@ -21,14 +21,14 @@ export class Histogram {
     this.sum += value;
   }
 
-  /** @param other with the same bounds */
+  /** @param other must have the same bounds */
   addAll(other: Histogram): void {
     for (const [index, count] of other.counts.entries())
       this.counts[index] = (this.counts[index] ?? 0) + count;
     this.sum += other.sum;
   }
 
-  /** The value that this share of all does not exceed, estimated between two bounds; undefined without values. */
+  /** Estimates a quantile (0 to 1) by linear interpolation within its bucket; undefined without values. */
   quantile(share: number): number | undefined {
     const { count, bounds } = this;
     if (count === 0) return undefined;

@@ -12,7 +12,7 @@ export interface Measured {
 type Labels = Readonly<Record<string, string | number>>;
 type Sample = readonly [suffix: string, labels: Labels, value: number];
 
-/** What HAProxy's own metrics lack, in Prometheus' text format. */
+/** Renders the metrics that HAProxy's exporter lacks, in the Prometheus text format. */
 export function metricsText({ requests, servers, https }: Measured): string {
   const services = [...requests];
   const nodes = countedNodes(servers);

@@ -19,22 +19,22 @@ const Fields = v.object({
   ms: number,
 });
 
-/** A request that has ended. */
+/** A completed or aborted request. */
 export interface EndedRequest {
   readonly client: string;
-  /** HAProxy's backend, as `backendFor` names it; empty where no service took it. */
+  /** HAProxy's backend, as `backendFor` names it; empty if the request was not routed to a service. */
   readonly backend: string;
-  /** Empty where no node answered. */
+  /** Empty if the request reached no node. */
   readonly node: string;
   readonly method: string;
   readonly path: string;
-  /** -1 where the client had gone before there was an answer. */
+  /** -1 if the client disconnected before the response. */
   readonly status: number;
   readonly bytes: number;
   readonly ms: number;
 }
 
-/** Reads a line in either form; undefined for one that was cut off. */
+/** Parses a line in either format. Returns undefined if it is truncated or describes no request. */
 export function parseRequestLine(line: string): EndedRequest | undefined {
   const request = line.startsWith('{') ? parseJson(line) : parseShort(line);
   // A connection that failed before it sent a request, for example in the TLS handshake, has status 0.

@@ -4,13 +4,13 @@ import { StringDecoder } from 'node:string_decoder';
 import type { Log } from '@rollcall/membership';
 import { type EndedRequest, parseRequestLine } from './request-line.ts';
 
-/** More without the end of a line is none. */
+/** An unterminated line is discarded beyond this length. */
 const LINE_LENGTH_MAX = 16_384;
-/** After fewer bytes there is a pause, in which lines gather: to wake up for each costs more than to count it. */
+/** After a smaller chunk, reading pauses to batch lines: waking up for a line costs more than counting it. */
 const FEW_BYTES = 32_768;
 const GATHER_MS = 20;
 
-/** Receives HAProxy's line for each request. HAProxy keeps those that come while this handler is away, up to a megabyte. */
+/** Receives HAProxy's log line for each request. HAProxy buffers up to 1 MiB while the handler is down. */
 export class RequestSource {
   readonly #server: Server;
 
@@ -35,14 +35,14 @@ export class RequestSource {
     });
   }
 
-  /** Where the socket cannot be had, requests are served all the same, without being counted. */
+  /** If the socket cannot be opened, requests are still served, but not counted. */
   static async listen(
     path: string,
     onRequest: (request: EndedRequest) => void,
     log: Log,
   ): Promise<RequestSource> {
     const source = new RequestSource(onRequest);
-    // Of an earlier handler.
+    // Remove the socket that a previous handler left behind.
     await rm(path, { force: true });
     source.#server.on('error', (error) => log.error({ err: error }, 'cannot collect request metrics'));
     source.#server.listen(path);

@@ -9,11 +9,11 @@ const SIZES = [100, 1_000, 10_000, 100_000, 1_000_000, 10_000_000, 100_000_000];
 const STEP_MS = 10_000;
 const STEPS = 30;
 const FAILURES_MAX = 20;
-/** A client may send any word as its method, and each would be a series of its own for ever. */
+/** Limits label cardinality: a client can send any method, and each would become a permanent time series. */
 const METHODS = new Set(['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS']);
 const FIRST_FAILURE = 500;
 
-/** The requests of a service since this handler has started. */
+/** A service's request statistics since this handler started. */
 export interface ServiceRequests {
   /** By method and status, as `GET 200`. */
   readonly counts: ReadonlyMap<string, number>;
@@ -23,17 +23,17 @@ export interface ServiceRequests {
   readonly sizes: Histogram;
 }
 
-/** The last minutes of a service, for people. */
+/** A service's requests in the last five minutes, for display. */
 export interface RecentRequests {
   readonly service: string;
-  /** Steps of ten seconds, the oldest first, the last one unfinished. */
+  /** Ten-second intervals, oldest first. The last one is still in progress. */
   readonly steps: readonly { readonly requests: number; readonly failures: number }[];
   /** By method and status. */
   readonly counts: Readonly<Record<string, number>>;
-  /** Half of the requests, and all but one in twenty, took no longer, ms. */
+  /** The median and the 95th percentile of the request duration. */
   readonly medianMs?: number;
   readonly p95Ms?: number;
-  /** The last ones that were answered with 5xx, the latest first. */
+  /** The latest requests with a 5xx response, newest first. */
   readonly failures: readonly FailedRequest[];
 }
 
@@ -61,7 +61,7 @@ interface Service {
   failures: FailedRequest[];
 }
 
-/** Counts requests by service. Those that no service took belong to the service `""`. */
+/** Counts requests by service. Unrouted requests are counted under the name `""`. */
 export class RequestStatistics {
   readonly #services = new Map<string, Service>();
   readonly #now: () => number;
@@ -75,7 +75,7 @@ export class RequestStatistics {
   }
 
   add({ backend, method, status, ms, bytes, path, node }: EndedRequest): void {
-    // The client had gone before there was an answer.
+    // The client disconnected before the response.
     if (status < 100) return;
     const name = serviceOf(backend);
     const service = this.#services.get(name) ?? newService();

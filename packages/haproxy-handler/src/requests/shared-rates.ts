@@ -6,19 +6,19 @@ import { otherBalancers } from '../other-balancers.ts';
 import { STATS_PORT } from '../ports.ts';
 
 const EVERY_MS = 1_000;
-const ANSWER_LIMIT_MS = 500;
-/** HAProxy counts over ten seconds. */
+const RESPONSE_TIMEOUT_MS = 500;
+/** The period of HAProxy's `http_req_rate` counter. */
 const COUNTED_SECONDS = 10;
-/** Of a client's share at a balancer: what is less changes little. */
+/** A rate below this fraction of the limit per balancer barely affects the total, so it is not shared. */
 const SMALLEST_SHARE = 1 / 4;
 const SHARED_MAX = 1_000;
-const ANSWER_LENGTH_MAX = 200_000;
+const RESPONSE_LENGTH_MAX = 200_000;
 
-/** How often clients have asked lately, by `SERVICE|ADDRESS`. */
+/** Each client's requests in the last ten seconds, keyed by `SERVICE|ADDRESS`. */
 export type Rates = Readonly<Record<string, number>>;
 const Rates = v.pipe(v.string(), v.parseJson(), v.record(v.string(), v.pipe(v.number(), v.integer())));
 
-/** Where each balancer has its own, behind HAProxy. */
+/** The path on the statistics port at which each balancer publishes its rates. */
 export const RATES_PATH = '/rollcall/rates';
 
 export interface SharedRatesOptions {
@@ -33,13 +33,14 @@ export interface SharedRatesOptions {
 }
 
 /**
- * Has each balancer know how often a client asks the others, so that a limit holds for all of them together. HAProxy's own
- * peers would replace each other's counts, and need a reload for each balancer that comes or goes.
+ * Shares request rates between balancers, so that a rate limit applies across all of them. HAProxy's peers
+ * protocol would overwrite counts instead of adding them, and need a reload whenever a balancer joins or
+ * leaves.
  */
 export class SharedRates {
   readonly #options: SharedRatesOptions;
   #own: Rates = {};
-  /** As JSON; unknown after a start, as HAProxy may have gone on. */
+  /** The peers' rates in HAProxy's map, as JSON. Initially unknown, because HAProxy can outlive a handler. */
   #others: string | undefined;
   #isBusy = false;
 
@@ -48,7 +49,7 @@ export class SharedRates {
     setInterval(() => void this.#update(), EVERY_MS);
   }
 
-  /** Of the clients that ask this balancer often. */
+  /** The rates of this balancer's busiest clients. */
   get own(): Rates {
     return this.#own;
   }
@@ -59,7 +60,7 @@ export class SharedRates {
     try {
       await this.#exchange();
     } catch (error) {
-      // HAProxy may just restart: the next second makes up for it.
+      // HAProxy may be restarting. The next update follows in a second.
       this.#options.log.debug({ err: error }, 'cannot share request rates with the other balancers');
     } finally {
       this.#isBusy = false;
@@ -78,7 +79,7 @@ export class SharedRates {
       const all = parseRates(await haproxy.ask(`show table rollcall:rates data.http_req_rate gt ${least}`));
       this.#own = highestOf(all, (backend) => (limits.get(backend) ?? 0) * share);
     }
-    const all = sumOf(await Promise.all(addresses.map(askForRates)));
+    const all = sumOf(await Promise.all(addresses.map(fetchRates)));
     const text = JSON.stringify(all);
     if (text === this.#others) return;
     await haproxy.replaceMap(file, new Map(Object.entries(all).map(([key, rate]) => [key, String(rate)])));
@@ -86,7 +87,7 @@ export class SharedRates {
   }
 }
 
-/** Those that count towards a limit; of very many the highest. */
+/** Returns the highest rates that reach their backend's threshold, at most `SHARED_MAX` of them. */
 export function highestOf(rates: Rates, leastFor: (backend: string) => number): Rates {
   const counting = Object.entries(rates).filter(
     ([key, rate]) => rate >= leastFor(key.split('|', 1)[0] ?? ''),
@@ -94,7 +95,7 @@ export function highestOf(rates: Rates, leastFor: (backend: string) => number): 
   return Object.fromEntries(counting.sort(([, one], [, other]) => other - one).slice(0, SHARED_MAX));
 }
 
-/** Reads `show table`; empty where HAProxy has no such table. */
+/** Parses `show table`. The result is empty if the table does not exist. */
 export function parseRates(text: string): Rates {
   const lines = text.matchAll(/^0x\S+: key=(\S+) .*http_req_rate\(\d+\)=(\d+)$/gm);
   return Object.fromEntries([...lines].map(([, key = '', rate]) => [key, Number(rate)]));
@@ -103,23 +104,23 @@ export function parseRates(text: string): Rates {
 export function sumOf(all: readonly Rates[]): Rates {
   const sums = new Map<string, number>();
   for (const [key, rate] of all.flatMap((rates) => Object.entries(rates))) {
-    // Of whatever another one says, only what HAProxy can look up.
+    // The keys come from peers, so accept only those that are valid in HAProxy's map.
     if (/^[!-~]{1,128}$/.test(key)) sums.set(key, (sums.get(key) ?? 0) + rate);
   }
   return Object.fromEntries([...sums].sort(([one], [other]) => (one < other ? -1 : 1)));
 }
 
-/** None where the balancer does not answer, or is of an earlier release. */
-function askForRates(address: string): Promise<Rates> {
+/** Resolves to no rates if the balancer does not respond or runs an earlier version. */
+function fetchRates(address: string): Promise<Rates> {
   return new Promise((resolve) => {
     const options = { host: address, port: STATS_PORT, path: RATES_PATH, agent: false };
     const outgoing = http.request(
-      { ...options, signal: AbortSignal.timeout(ANSWER_LIMIT_MS) },
+      { ...options, signal: AbortSignal.timeout(RESPONSE_TIMEOUT_MS) },
       (incoming) => {
         let text = '';
         incoming.setEncoding('utf8').on('data', (chunk: string) => {
           text += chunk;
-          if (text.length > ANSWER_LENGTH_MAX) incoming.destroy();
+          if (text.length > RESPONSE_LENGTH_MAX) incoming.destroy();
         });
         incoming.on('error', () => undefined).on('close', () => resolve({}));
         incoming.on('end', () => {

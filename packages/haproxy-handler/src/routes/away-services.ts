@@ -3,26 +3,24 @@ import { mapKey, type RouteMap } from '../haproxy/state.ts';
 import type { RegisteredServer } from '../server.ts';
 import { currentSettings } from './current-settings.ts';
 
-/**
- * A service without nodes, and its routes: requests for them get 503, not an answer of another service.
- */
+/** A service without nodes. It keeps its routes, so its requests get 503 instead of reaching another service. */
 export interface AwayService {
   readonly service: string;
   readonly backend: string;
   readonly routes: readonly ServiceRoute[];
   /** Its app's port, for calls by name. Earlier versions did not record it. */
   readonly port?: number;
-  /** Its settings hold for requests that wait for its next node, too. */
+  /** The settings also apply to requests that wait for the service's next node. */
   readonly settings?: string;
 }
 
-/** The maximum. The latest ones are kept, so that thousands of short-lived services do not fill HAProxy's map. */
+/** Only the newest entries are kept, so that thousands of short-lived services do not fill HAProxy's map. */
 const AWAY_MAX = 1_000;
 
 /**
  * The services without nodes. Pure.
  *
- * @param before the previous ones
+ * @param before the previous result
  * @param had the previous servers, and the routes of their services
  * @param servers the new servers
  */
@@ -62,7 +60,7 @@ export function servicesAway(
   return [...staying, ...added].filter(({ routes }) => routes.length > 0).slice(-AWAY_MAX);
 }
 
-/** Without routes that a service with nodes has now. */
+/** Removes the routes that another service has taken over. */
 export function withoutTaken(away: readonly AwayService[], routeMap: RouteMap): readonly AwayService[] {
   const isKept = (backend: string) => (each: ServiceRoute) => holds(backend, each.route, routeMap);
   if (away.every(({ backend, routes }) => routes.every(isKept(backend)))) return away;

@@ -14,7 +14,7 @@ interface Input {
   readonly unavailable: ReadonlyMap<string, string>;
 }
 
-interface Refusal {
+interface Rejection {
   readonly service: string;
   readonly route: Route;
   readonly reason: string;
@@ -22,30 +22,30 @@ interface Refusal {
 }
 
 /** Decides which services get `@internal`. Any number of them can have it, and it leads nowhere in the route map. */
-export function internalRouting(input: Input): { granted: string[]; refused: Refusal[] } {
+export function internalRouting(input: Input): { granted: string[]; refused: Rejection[] } {
   const { servers, away, reservedPorts, unavailable, configured } = input;
   const ports = internalPorts(servers, reservedPorts);
   const isInternal = ({ routes }: { routes: readonly ServiceRoute[] }) =>
     routes.some(({ route }) => route === INTERNAL_ROUTE);
   const granted = away.filter(isInternal).map(({ service }) => service);
-  const refused: Refusal[] = [];
+  const refused: Rejection[] = [];
   for (const [backend, own] of byBackend(servers)) {
     if (!own.some(isInternal)) continue;
     const service = serviceOf(backend);
-    const refuse = (reason: string) =>
+    const reject = (reason: string) =>
       refused.push({ service, route: INTERNAL_ROUTE, reason, nodes: own.map(({ name }) => name) });
     const problem = reservedPorts
       ? (unavailable.get(backend) ?? unavailable.get(internalPortName(WEB_PORT)))
       : 'needs ROLLCALL_SERVICE_NAMES, which is off on this balancer';
     if (problem !== undefined) {
-      refuse(problem);
+      reject(problem);
       continue;
     }
     if (configured?.has(backend) ?? true) granted.push(service);
     const isOpen = (name: string) => ports.has(name) && !unavailable.has(name);
     const closed = own.find(({ port }) => !isOpen(internalPortName(port)));
     if (closed)
-      refuse(`cannot use port ${closed.port}, which is taken on the balancer; call http://${service}/`);
+      reject(`cannot use port ${closed.port}, which is taken on the balancer; call http://${service}/`);
   }
   return { granted, refused };
 }

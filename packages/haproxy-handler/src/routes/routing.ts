@@ -17,20 +17,20 @@ import { settingsEntries } from './settings-entries.ts';
 
 export interface RoutingInput {
   readonly servers: readonly RegisteredServer[];
-  /** Services without nodes keep their routes until one with nodes asks for them. */
+  /** Services without nodes keep their routes until one with nodes requests them. */
   readonly away: readonly AwayService[];
   readonly isUp: IsUp;
-  /** The balancer's own. */
+  /** The ports that the balancer itself uses. */
   readonly ownPorts: readonly number[];
   /** The ports that calls by name cannot use; undefined if the balancer serves no such calls. */
   readonly reservedPorts?: readonly number[] | undefined;
   /** The current routes; undefined when they are not known. */
   readonly routeMap: RouteMap | undefined;
-  /** What HAProxy's configuration has; undefined while HAProxy does not answer. */
+  /** HAProxy's current backends and ports; undefined while it does not respond. */
   readonly configured: BackendsAndPorts | undefined;
-  /** Backends and ports that HAProxy cannot run -> the reason, to be read after a route. */
+  /** Maps each backend or port that HAProxy cannot run to the reason, worded to follow a route. */
   readonly unavailable: ReadonlyMap<string, string>;
-  /** Services whose requests get a page instead. */
+  /** The names of the services in maintenance mode. */
   readonly inMaintenance: ReadonlySet<string>;
   /** For `allow-from=cluster`. */
   readonly memberAddresses?: readonly string[];
@@ -38,18 +38,18 @@ export interface RoutingInput {
   readonly hung?: readonly [string, string][];
 }
 
-/** A route that a service asks for and does not get. */
+/** A route that a service requested but was not granted. */
 export interface RefusedRoute {
   readonly service: string;
   readonly route: Route;
-  /** The reason, to be read after the route: `is held by web, which claimed it first`. */
+  /** Worded to follow the route: `belongs to web, which requested it first`. */
   readonly reason: string;
-  /** The service that has the route; absent where none may have it. */
+  /** The service that holds the route; absent if it was rejected for another reason. */
   readonly heldBy?: string;
 }
 
 export interface Routing {
-  /** For HAProxy, with the services' settings. */
+  /** The entries of HAProxy's map, including the service settings. */
   readonly routeMap: RouteMap;
   /** The routes of each service, both sorted. */
   readonly granted: ReadonlyMap<string, readonly Route[]>;
@@ -58,31 +58,31 @@ export interface Routing {
   readonly settings: ReadonlyMap<string, ParsedSettings>;
 }
 
-/** A backend whose nodes ask for a route. */
+/** A backend whose nodes request a route. */
 interface Contender {
   readonly backend: string;
-  /** One of its nodes is in rotation, and has not failed without being reached by HAProxy. */
+  /** Whether it has a node in rotation. A failed node counts unless the balancer also finds it down. */
   isServed: boolean;
   /** Its service has no nodes, so HAProxy need not have a backend for it. */
   readonly isAway?: true;
-  /** The trust in the nodes that `since` is from: the highest that there is. */
+  /** The highest trust level among its nodes. Only nodes at this level determine `since`. */
   trust: Trust;
-  /** When the first of those nodes asked for it, ms since the epoch. */
+  /** When the first of those nodes requested the route, in ms since the epoch. */
   since: number;
   readonly nodes: string[];
 }
 
-/** How far the times of a node are trusted, the most trusted first. */
+/** How reliable a node's route timestamps are, most reliable first. */
 const TRUST = ['alive', 'failed but up', 'none'] as const;
 type Trust = (typeof TRUST)[number];
 
 /**
- * Decides which service gets which route. Pure. The first service that asked for it wins, then the first by name.
- * Services whose nodes all drain, or that have none, come last.
+ * Assigns routes to services. Pure. The earliest request wins, and ties are broken by name. Services with no
+ * nodes, or only draining ones, come last.
  *
- * The time since when a service asks for a route is that of its nodes that are alive, if there are any. Draining nodes
- * count for the service that has the route, so that a rolling update does not lose it. Other failed or draining nodes
- * may not know that their service lost the route. A service waits for a route until HAProxy has a backend for it.
+ * A service's timestamp comes from its live nodes, if it has any. Draining nodes count for the service that
+ * holds the route, so that a rolling update does not lose it. Other failed or draining nodes may not know
+ * that their service has lost the route. A route is granted only once HAProxy has the service's backend.
  */
 export function routingOf(input: RoutingInput): Routing {
   const services = [...input.away, ...distinctServices(input.servers)];
@@ -92,11 +92,11 @@ export function routingOf(input: RoutingInput): Routing {
   const refused: Routing['refused'][number][] = [];
   const lost = lostPorts(services);
   for (const [route, contenders] of contendersByRoute(input)) {
-    const refuse = ({ backend, nodes }: Contender, reason: string, heldBy?: string) =>
+    const reject = ({ backend, nodes }: Contender, reason: string, heldBy?: string) =>
       refused.push({ service: serviceOf(backend), route, reason, ...(heldBy && { heldBy }), nodes });
     const possible = contenders.filter((contender) => {
       const reason = whyImpossible(route, contender, input, lost);
-      if (reason !== undefined) refuse(contender, reason);
+      if (reason !== undefined) reject(contender, reason);
       return reason === undefined;
     });
     const [winner, ...others] = possible
@@ -109,7 +109,7 @@ export function routingOf(input: RoutingInput): Routing {
     const won = routes.get(winner.backend) ?? [];
     won.push(route);
     routes.set(winner.backend, won);
-    for (const other of others) if (other.isServed) refuse(other, whyLost(winner, other), service);
+    for (const other of others) if (other.isServed) reject(other, whyLost(winner, other), service);
   }
   const internal = internalRouting(input);
   for (const service of internal.granted) granted.get(service)?.push(INTERNAL_ROUTE);
@@ -200,14 +200,14 @@ function whyImpossible(
   lost: ReadonlySet<string>,
 ): string | undefined {
   const { unavailable, ownPorts } = input;
-  const asked = portRouteOf(route);
-  if (!asked) return unavailable.get(backend);
-  if (isOwnPort(asked, ownPorts)) return 'uses a port that the balancer itself needs';
-  if (asked.by === 'tls' && !ownPorts.includes(HTTPS_PORT))
+  const requested = portRouteOf(route);
+  if (!requested) return unavailable.get(backend);
+  if (isOwnPort(requested, ownPorts)) return 'uses a port that the balancer itself needs';
+  if (requested.by === 'tls' && !ownPorts.includes(HTTPS_PORT))
     return 'needs HTTPS, which is disabled on this balancer';
-  const name = portName(asked.port, asked.by);
+  const name = portName(requested.port, requested.by);
   if (lost.has(name)) {
-    const use = asked.by === 'tcp' ? 'for TLS connections to its host' : 'for all connections';
+    const use = requested.by === 'tcp' ? 'for TLS connections to its host' : 'for all connections';
     return `uses a port that another service requested first, ${use}`;
   }
   return unavailable.get(backend) ?? unavailable.get(name);
@@ -215,8 +215,8 @@ function whyImpossible(
 
 function isConfigured(route: Route, { backend, isAway }: Contender, { configured }: RoutingInput): boolean {
   if (!configured || isAway) return true;
-  const asked = portRouteOf(route);
-  return configured.has(backend) && (!asked || configured.has(portName(asked.port, asked.by)));
+  const requested = portRouteOf(route);
+  return configured.has(backend) && (!requested || configured.has(portName(requested.port, requested.by)));
 }
 
 function byPrecedence(a: Contender, b: Contender): number {

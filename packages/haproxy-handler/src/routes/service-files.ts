@@ -9,14 +9,14 @@ const AwayFile = v.array(
   v.object({
     service: v.string(),
     backend: v.string(),
-    /** The routes. */
+    /** The routes, under the key that earlier versions use. */
     claims: v.array(v.object({ route: v.string(), since: v.number() })),
     port: v.exactOptional(v.number()),
     settings: v.exactOptional(v.string()),
   }),
 );
 
-/** Loads the services without nodes that an earlier handler knew. */
+/** Loads the services without nodes that the previous handler knew. */
 export async function loadAwayServices(path: string, log: Log): Promise<readonly AwayService[]> {
   const text = await readIfPresent(path).catch(() => undefined);
   if (text === undefined) return [];
@@ -33,10 +33,10 @@ export async function saveAwayServices(path: string, away: readonly AwayService[
 }
 
 /**
- * Releases the routes of removed services. The image's command `forget-service` makes an empty file with the name of
- * the service, and waits until it is deleted.
+ * Releases the routes of removed services. The image's `forget-service` command creates an empty file named
+ * after the service, and waits until it is deleted.
  *
- * @param forget resolves to false when the service still has nodes: then it is tried again next time
+ * @param forget resolves to false if the service still has nodes, in which case the next call retries
  */
 export async function forgetRemovedServices(
   directory: string,

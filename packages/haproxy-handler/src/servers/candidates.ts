@@ -15,11 +15,11 @@ export interface Candidate {
   readonly name: string;
   readonly address: string;
   readonly tags: BackendTags;
-  /** Its app's, as `address:port`. */
+  /** The app's `address:port`. */
   readonly endpoint: string;
 }
 
-/** A refused member, and the reason, to be read after its name. */
+/** A rejected member. The reason is worded to follow its name. */
 export interface RefusedNode {
   readonly name: string;
   readonly reason: string;
@@ -27,13 +27,13 @@ export interface RefusedNode {
   readonly isAddressReused?: true;
 }
 
-/** The balancer itself. Members with its own ports are refused, as it would send requests to itself. */
+/** This balancer. A member that announces one of its ports is rejected, because requests would loop. */
 export interface Self {
   readonly name: string;
   readonly ports: readonly number[];
 }
 
-/** The members that may have a server, as a list and by endpoint. Each endpoint has one. */
+/** Returns the members that are eligible for a server, at most one per endpoint. */
 export function candidatesOf(
   { members }: View,
   previous: readonly RegisteredServer[],
@@ -79,7 +79,7 @@ export function candidatesOf(
   return { candidates: [...byEndpoint.values()], byEndpoint, refused };
 }
 
-/** A member that has not changed is the same object as before. */
+/** Cached by identity, because an unchanged member is the same object in every view. */
 const candidateByMember = new WeakMap<Member, Candidate>();
 
 function candidateOf(member: Member & { readonly tags: Tags }): Candidate | undefined {
@@ -93,8 +93,8 @@ function candidateOf(member: Member & { readonly tags: Tags }): Candidate | unde
 }
 
 /**
- * Decides which member gets an endpoint: the one that has it already, unless it is down, as after a kill that the
- * cluster has not noticed; then a ready one; then the first by name, so that all balancers decide alike.
+ * Ranks members that announce the same endpoint. The current holder wins unless it is down, as after a kill
+ * that the cluster has not noticed. Ready members come next. Ties are broken by name, so all balancers agree.
  */
 function byPrecedence(
   previous: readonly RegisteredServer[],

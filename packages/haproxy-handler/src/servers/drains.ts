@@ -1,23 +1,23 @@
 import { isBackend, type View } from '@rollcall/membership';
 
-/** A drain that a node asked for: its instance ID, and the time by `steadyNow`. */
+/** A drain request: the node's instance ID, and the `steadyNow` time at which it arrived. */
 export interface Drain {
   readonly boot: string;
   readonly at: number;
 }
 
-/** By the names of the nodes. */
+/** Keyed by node name. */
 export type Drains = ReadonlyMap<string, Drain>;
 
 /**
- * How long a drain stays in force without a confirmation by the node's tags. Gossip takes a fraction of it. A node that
- * undoes its drain before that gets requests again after this time.
+ * How long a drain lasts unless the node's tags confirm it. Gossip takes a fraction of this time. A node that
+ * cancels its drain before the confirmation returns to rotation after this timeout.
  */
 export const UNCONFIRMED_MS = 10_000;
 
 /**
- * The drains in force. A query arrives before the tags that confirm it, so a view with `ready` must not undo it. Once
- * the tags of that instance confirm it, they alone decide.
+ * Returns the drain requests that still apply. The query arrives before the tags that confirm it, so a stale
+ * `ready` must not cancel it. Once the instance's tags confirm the drain, they alone decide.
  */
 export function drainsInForce(drains: Drains, view: View | undefined, now: number): Drains {
   const inForce = [...drains].filter(

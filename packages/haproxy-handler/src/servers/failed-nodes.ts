@@ -3,7 +3,7 @@ import type { IsUp } from './reachability.ts';
 
 export interface FailedNodesInput {
   readonly isUp: IsUp;
-  /** By `steadyNow`. */
+  /** A `steadyNow` timestamp. */
   readonly now: number;
   readonly failedGraceMs: number;
   /** More than half of all servers have failed. */
@@ -13,12 +13,12 @@ export interface FailedNodesInput {
 }
 
 /**
- * Decides which servers of failed nodes are removed from a backend. One that is down is removed, one that is up stays
- * for the grace period. There are two exceptions, in which this balancer is probably cut off:
- * - when more than half of all servers have failed, those that are up stay without a limit;
- * - while none of the remaining servers is up, none is removed within the grace period, as HAProxy sends no requests to
- *   a server that is down anyway. After it they are removed if another backend has a server that is up, as this
- *   balancer is not cut off then.
+ * Decides which servers of failed nodes to remove from a backend. A server that is down is removed, and one
+ * that is up stays for the grace period. Two exceptions cover a balancer that is probably partitioned:
+ * - If more than half of all servers have failed, those that are up stay indefinitely.
+ * - If no remaining server is up, none is removed during the grace period; HAProxy sends no requests to a
+ *   server that is down anyway. After that, they are removed if another backend has a server that is up,
+ *   which shows that the balancer is not isolated.
  *
  * @param others the backend's servers whose nodes have not failed
  */
@@ -47,7 +47,7 @@ export function mayServe(server: RegisteredServer, isUp: IsUp): boolean {
 }
 
 function whyRemoved(server: RegisteredServer, input: FailedNodesInput): string | undefined {
-  // In maintenance HAProxy does not check.
+  // HAProxy runs no health checks on a server in maintenance.
   if (server.mode === 'ready' && input.isUp(server) === false) return 'the balancer cannot reach it either';
   if (input.isMassFailure || !isGraceOver(server, input)) return undefined;
   return `its grace period of ${input.failedGraceMs / 1000} s has expired`;

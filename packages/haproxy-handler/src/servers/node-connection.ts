@@ -7,25 +7,25 @@ import { endpoint } from '../server.ts';
 /** The addresses of a node and its app. */
 export interface NodeAddress extends Identity {
   readonly address: string;
-  /** The app's. */
+  /** The app's port. */
   readonly port: number;
-  /** The port of the node's identity server; absent for nodes of an earlier release. */
+  /** The port of the node's identity server; absent for nodes of an earlier Rollcall version. */
   readonly identityPort?: number;
 }
 
-/** Whether this balancer reaches a node; `why` not, to be read after the node's name. */
+/** Whether this balancer can reach a node. `why` is worded to follow the node's name. */
 export type Reachability =
   | { readonly state: 'unknown' | 'reachable' }
   | { readonly state: 'unreachable' | 'hung'; readonly why: string };
 
-/** How long a node that was never reached may take to answer ... */
-const FIRST_ANSWER_MS = 1_000;
+/** The connection timeout for a node that is not known to be reachable. */
+const CONNECT_TIMEOUT_MS = 1_000;
 /**
- * ... and one whose connection has ended: if it is gone, another container may have its address within a few hundred
- * ms.
+ * The timeout for reconnecting to a reachable node. If the node is gone, another container can take its
+ * address within a few hundred ms.
  */
 const CONFIRM_MS = 100;
-/** Between two attempts at a node whose app accepts connections while the node itself does not. */
+/** The retry interval while the app accepts connections but the node's identity server does not. */
 const CONFIRM_EVERY_MS = 50;
 const RETRY_MIN_MS = 25;
 const RETRY_MAX_MS = 500;
@@ -44,8 +44,8 @@ export interface NodeConnectionOptions {
 }
 
 /**
- * Checks the identity of a node and that its app accepts connections. Then it keeps a connection to the node, which
- * ends with the node, so that another container that gets its address gets none of its requests.
+ * Verifies a node's identity and that its app accepts connections. It then holds a connection that closes
+ * when the node exits, so that a container that reuses the address gets none of the node's requests.
  */
 export class NodeConnection {
   readonly node: NodeAddress;
@@ -53,7 +53,7 @@ export class NodeConnection {
   readonly #closing = new AbortController();
   #reachability: Reachability = { state: 'unknown' };
   #socket: Socket | undefined;
-  /** The node has proven its identity. */
+  /** Whether the node's identity has been verified. */
   #isProven = false;
   #isSubscribed = false;
 
@@ -111,17 +111,17 @@ export class NodeConnection {
   async #connect(mayBeUnproven: boolean): Promise<Reachability> {
     const { address, port, identityPort } = this.node;
     const wasReachable = this.#reachability.state === 'reachable';
-    const limitMs = wasReachable ? CONFIRM_MS : FIRST_ANSWER_MS;
-    const [check, refusal] = await Promise.all([
+    const timeoutMs = wasReachable ? CONFIRM_MS : CONNECT_TIMEOUT_MS;
+    const [check, problem] = await Promise.all([
       identityPort === undefined
         ? undefined
-        : checkIdentity(this.node, { address, port: identityPort }, limitMs),
-      refusalAt({ address, port }, limitMs),
+        : checkIdentity(this.node, { address, port: identityPort }, timeoutMs),
+      connectionProblem({ address, port }, timeoutMs),
     ]);
     this.#socket = undefined;
     if (check && 'connection' in check) this.#keep(check.connection);
-    if (refusal !== undefined) {
-      const why = `does not accept connections at ${endpoint({ address, port })}: ${refusal}`;
+    if (problem !== undefined) {
+      const why = `does not accept connections at ${endpoint({ address, port })}: ${problem}`;
       return { state: 'unreachable', why };
     }
     if (!check || 'connection' in check) return { state: 'reachable' };
@@ -146,7 +146,7 @@ export class NodeConnection {
         ref: false,
       }).catch(() => undefined);
       if (signal.aborted) break;
-      const check = await checkIdentity(this.node, { address, port }, FIRST_ANSWER_MS);
+      const check = await checkIdentity(this.node, { address, port }, CONNECT_TIMEOUT_MS);
       if ('connection' in check) return this.#keep(check.connection);
     }
     return undefined;
@@ -172,19 +172,19 @@ async function closed(socket: Socket): Promise<void> {
 }
 
 /** Why a connection fails; undefined when it is accepted. */
-async function refusalAt(
+async function connectionProblem(
   { address, port }: { readonly address: string; readonly port: number },
-  limitMs: number,
+  timeoutMs: number,
 ): Promise<string | undefined> {
   const socket = connect({ host: address, port });
-  const limit = endAfter(limitMs, socket);
+  const timer = endAfter(timeoutMs, socket);
   try {
     await once(socket, 'connect');
     return undefined;
   } catch (error) {
     return (error as Error).message;
   } finally {
-    clearTimeout(limit);
+    clearTimeout(timer);
     socket.destroy();
   }
 }

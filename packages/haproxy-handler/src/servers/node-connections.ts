@@ -11,7 +11,6 @@ const HUNG: Reachability = { state: 'hung', why: 'has stopped sending heartbeats
 
 type FollowedNode = NodeAddress & { readonly backend: string };
 
-/** The reachability of the nodes. */
 export interface ReachabilityOfNodes {
   /** Replaces the nodes to check, which are sorted by name. */
   follow(nodes: readonly FollowedNode[]): void;

@@ -26,7 +26,7 @@ const NodeFile = v.object({
   boot: v.pipe(v.string(), v.regex(/^[0-9a-z]{1,32}$/)),
   mode: v.picklist(['ready', 'maint']),
   since: timestamp,
-  // Missing in files of earlier releases.
+  // The following fields may be missing from files that earlier versions wrote.
   service: v.exactOptional(v.pipe(v.string(), v.regex(/^[A-Za-z0-9][A-Za-z0-9._-]{0,31}$/)), WEB),
   routes: v.exactOptional(v.array(v.object({ route, since: timestamp }))),
   identityPort: v.exactOptional(whole(1, 65_535)),
@@ -35,14 +35,14 @@ const NodeFile = v.object({
   protocol: v.exactOptional(v.picklist(APP_PROTOCOLS)),
 });
 
-/** This many files are compared each time although their servers have not changed, as one may have been damaged. */
+/** Each save also verifies this many files of unchanged servers, in case one has been damaged. */
 const COMPARED_AT_ONCE = 100;
 
-/** A file for each registered node, with its name: for users, and for a restarted handler. */
+/** Keeps one file per registered node, named after it, for users and for a restarted handler. */
 export class NodeFiles {
   readonly #directory: string;
   readonly #log: Log;
-  /** The servers that the files describe, as far as is known; first those whose files were compared longest ago. */
+  /** The server that was last written to each file, least recently verified first. */
   readonly #written = new Map<string, RegisteredServer>();
 
   constructor(directory: string, log: Log) {
@@ -60,10 +60,10 @@ export class NodeFiles {
   }
 
   /**
-   * Updates the files. When a server is the same object as last time, its file only has to exist; a hundred of those
-   * files, in turn, are compared as well. When one cannot be written, the others still are.
+   * Updates the files. For an unchanged server object, the file only has to exist, although each call
+   * verifies the content of 100 such files in rotation. A failed write does not prevent the others.
    *
-   * @throws FileError for the first of those that could not be written
+   * @throws FileError for the first write that failed
    */
   async save(servers: readonly RegisteredServer[]): Promise<void> {
     const registered = new Set(servers.map(({ name }) => name));

@@ -4,16 +4,16 @@ import type { ReachabilityOfNodes } from './node-connections.ts';
 
 const HUNG = 'HUNG:';
 
-/** Whether a server is up, by this balancer's connections and HAProxy's checks; undefined when neither knows. */
+/** Whether a server is up, according to this balancer's connections and HAProxy's checks; undefined when neither knows. */
 export type IsUp = (server: Pick<Server, 'backend' | 'name'>) => boolean | undefined;
 
-/** @param current undefined while HAProxy does not answer */
+/** @param current undefined while HAProxy does not respond */
 export function isUpBy(nodes: ReachabilityOfNodes, current: HaproxyState | undefined): IsUp {
   return (server) => {
     const state = nodes.of(server.name)?.state;
     if (state === 'unreachable' || state === 'hung') return false;
     const known = current?.servers.get(keyOf(server));
-    // HAProxy does not check in maintenance.
+    // HAProxy runs no health checks on a server in maintenance.
     return known?.mode === 'ready' ? known.up : undefined;
   };
 }

@@ -9,14 +9,14 @@ import type { IsUp } from './reachability.ts';
 
 export interface RegistrationInput {
   readonly previous: readonly RegisteredServer[];
-  /** Without one, or with an empty one, no server is removed. */
+  /** If the view is missing or empty, no server is removed. */
   readonly view: View | undefined;
   readonly isUp: IsUp;
-  /** HAProxy's check results are current. Only then they decide about failed nodes. */
+  /** Whether HAProxy's health check results are current. Only current results can remove a failed node. */
   readonly isFresh: boolean;
-  /** Those in force. */
+  /** The result of `drainsInForce`. */
   readonly drains: Drains;
-  /** By `steadyNow`. */
+  /** A `steadyNow` timestamp. */
   readonly now: number;
   readonly failedGraceMs: number;
   readonly self: Self;
@@ -55,7 +55,7 @@ export function registerServers(input: RegistrationInput): Registration {
   }
   const { candidates, byEndpoint, refused } = candidatesOf(view, previous, input.self, isUp);
 
-  // Only needed for servers that are no longer candidates: few, mostly none.
+  // Built lazily, because only servers that are no longer candidates need it, and usually there are none.
   let members: ReadonlyMap<string, Member> | undefined;
   const memberOf = (name: string) => {
     members ??= new Map(view.members.map((member) => [member.name, member]));
@@ -86,7 +86,7 @@ export function registerServers(input: RegistrationInput): Registration {
   for (const candidate of unmatched) {
     if (candidate.tags.state === 'ready') alive.push(serverOf(candidate, now, drains));
   }
-  // This balancer is probably cut off then.
+  // If most nodes appear to have failed, this balancer is probably the one that is partitioned.
   const isMassFailure = failed.length > (failed.length + alive.length) / 2;
   const served = new Set<string>();
   for (const server of alive) {
@@ -160,13 +160,13 @@ function judgeCandidate(
     return { remove: 'was restarted and is not ready yet' };
   }
   const { mode, cause } = modeOf(candidate, drains);
-  // Most have not changed, and an identical object needs no further comparison.
+  // Reuse the object of an unchanged server, so that later steps can compare by identity.
   const isUnchanged =
     candidateOfServer.get(server) === candidate && server.mode === mode && server.cause === cause;
   return { keep: isUnchanged ? server : serverOf(candidate, server.since, drains) };
 }
 
-/** The candidate of each server. One that has not changed is the same object as before. */
+/** The candidate that each server was built from. Unchanged candidates keep their object identity. */
 const candidateOfServer = new WeakMap<RegisteredServer, Candidate>();
 
 function serverOf(candidate: Candidate, since: number, drains: Drains): RegisteredServer {

@@ -1,4 +1,4 @@
-/** The names under which earlier releases offered what is now in @rollcall/service-settings. */
+/** Aliases for the exports that have moved to @rollcall/service-settings. */
 import { createHash } from 'node:crypto';
 import {
   CATALOGUE,
