@@ -42,7 +42,7 @@ export class AppWatch {
 
   async #run(): Promise<void> {
     while (!this.#closing.signal.aborted) {
-      // Before the check, so that `checkNow` during a check causes another one.
+      // Created before the check, so that calling `checkNow` during a check triggers another one.
       this.#pause = new AbortController();
       const result = await this.#parts.check(this.#readiness, this.#closing.signal);
       if (this.#closing.signal.aborted) return;

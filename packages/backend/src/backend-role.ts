@@ -9,27 +9,27 @@ import { Worker } from './worker.ts';
 
 /** A type of backend, such as `webapp` or `static`. */
 export interface BackendType {
-  /** For people: each type announces itself as `backend`. */
+  /** The display name. Every type announces the role `backend`. */
   readonly name: string;
   /** The default of ROLLCALL_PORT, where the app listens. */
   readonly port: number;
   /** The default of ROLLCALL_CHECK: a path, or `tcp`. */
   readonly check: string;
-  /** The services besides Serf and the handler; none where the app runs in another container. */
+  /** The s6 services in addition to Serf and the handler; empty if the app runs in another container. */
   readonly services: readonly Service[];
-  /** Has to pass, too, for the app to be ready: runs when the check that the balancers make as well has passed. */
+  /** An additional readiness check, which runs after the standard check has passed. */
   readonly probe?: Probe;
-  /** ROLLCALL_PORT may be `none`, for an app that takes no requests: no balancer then knows the node. */
+  /** Allows ROLLCALL_PORT=none for an app that serves no requests. Balancers do not register such a node. */
   readonly mayBeWorker?: boolean;
-  /** Variables besides those of every backend, which the services read from their environment. */
+  /** Additional variables, which the s6 services read from their environment. */
   readonly variables?: Variables;
 }
 
 /**
- * The role of a node whose app takes requests. It announces the app when that is ready, and drains the node before it
- * ends. The default export of the type's package.
+ * Creates the role for a node whose app serves requests. The role announces the app once it is ready, and
+ * drains the node before it stops. Use it as the default export of the backend type's package.
  *
- * @throws HandlerError `BAD_ROLE` when the description cannot work
+ * @throws HandlerError `BAD_ROLE` if the definition is invalid
  */
 export function backendRole({ name, services, variables = {}, probe, ...defaults }: BackendType): Role {
   const own = backendVariables(defaults);

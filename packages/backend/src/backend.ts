@@ -15,8 +15,8 @@ import { initialRoutes, renewedRoutes, withEarliestTimes } from './service-route
 import { type BackendStatus, backendStatus, type StateBefore } from './status.ts';
 import type { BackendConfig } from './variables.ts';
 
-/** A refresh takes a few ms, or as long as there is no agent. */
-const REFRESH_LIMIT_MS = 2_000;
+/** A refresh normally takes a few ms, but blocks while the Serf agent is down. */
+const REFRESH_TIMEOUT_MS = 2_000;
 
 export function announcement(
   { service, port, weight, check, settings, protocol, release }: BackendConfig,
@@ -36,7 +36,7 @@ export function announcement(
   };
 }
 
-/** Announces the node when its app is ready, and has the balancers drain it before it ends. */
+/** Announces the node when its app is ready, and has the balancers drain it before it stops. */
 export class Backend implements RunningRole {
   readonly #context: Context<BackendConfig>;
   readonly #crashes: CrashLoopDetector;
@@ -47,21 +47,19 @@ export class Backend implements RunningRole {
   #view: View | undefined;
   /** The last announcement, as JSON. */
   #announced: string | undefined;
-  /**
-   * The state that was sent to the balancers last; undefined where they may know any. A new node is not in rotation.
-   */
+  /** The state last sent to the balancers; undefined after a handler restart. A new node begins out of rotation. */
   #sentState: BackendState | undefined;
   /** The node was announced before any balancer was known. */
   #isUnsent = false;
   #isDraining: boolean;
-  /** Its drain was undone. */
+  /** Whether the node has been drained and then undrained. */
   #wasDrained = false;
   #drain: Drain | undefined;
 
   /**
    * @param services the app's s6 services
-   * @param before how an earlier handler left the node, in this start of its container
-   * @param probe what else has to pass for the app to be ready
+   * @param before the state that a previous handler left since the container started
+   * @param probe an additional readiness check
    */
   constructor(
     context: Context<BackendConfig>,
@@ -108,7 +106,7 @@ export class Backend implements RunningRole {
     // While the node joins, a balancer may know it already.
     const mayBeKnown = this.#state === 'ready';
     this.#isDraining = true;
-    // Not awaited: the balancers are asked directly, too.
+    // There is no need to wait, because the drain also queries the balancers directly.
     void this.#announce();
     this.#drain = new Drain(this.#balancers, {
       ask: askBalancers(queries, node),
@@ -124,9 +122,12 @@ export class Backend implements RunningRole {
 
   async undrain(): Promise<void> {
     const drain = this.#drain;
-    // Another service may have the routes now, so their times depend on the current members.
-    await Promise.race([this.#context.cluster.refresh(), pause(REFRESH_LIMIT_MS, undefined, { ref: false })]);
-    // The node stops meanwhile.
+    // Another service may have taken the routes, so their timestamps must come from the current members.
+    await Promise.race([
+      this.#context.cluster.refresh(),
+      pause(REFRESH_TIMEOUT_MS, undefined, { ref: false }),
+    ]);
+    // Another drain began during the refresh, because the node is stopping.
     if (this.#drain !== drain) return;
     this.#isDraining = false;
     this.#drain = undefined;
@@ -166,7 +167,7 @@ export class Backend implements RunningRole {
   }
 
   #appChecked(readiness: Readiness, before: Readiness): void {
-    // First the announcement, as clients wait for it.
+    // Announce before logging, because clients may be waiting for this node.
     void this.#announce();
     if (readiness.ready !== before.ready || readiness.lastProblem !== before.lastProblem) {
       logCheck(this.#context.log, readiness, before, { port: this.#context.config.port });

@@ -11,14 +11,14 @@ import {
 import type { AskBalancers } from './drain.ts';
 import type { Answer } from './drain-progress.ts';
 
-/** The names travel with a query, which has 1,024 bytes in all; a name has up to 63. */
+/** A query carries the names of its targets and is limited to 1,024 bytes. A name has up to 63. */
 const NAMES_PER_QUERY = 8;
 
 /**
- * The balancers that are alive, as far as the view can tell: an agent that was restarted knows no other node at first,
- * so a view without others changes nothing. The balancers still send requests here.
+ * Returns the live balancers. A view without other members is ignored, because a restarted Serf agent
+ * initially knows no peers although the balancers still send requests to this node.
  *
- * @param known undefined until they are known
+ * @param known the previous result; undefined until the balancers are known
  */
 export function liveBalancers(
   known: readonly string[] | undefined,
@@ -29,7 +29,7 @@ export function liveBalancers(
   return members.filter(isLiveBalancer).map(({ name }) => name);
 }
 
-/** Asks balancers the questions of a drain, by queries. */
+/** Returns a function that sends the `drain` and `idle` Serf queries to balancers. */
 export function askBalancers(queries: Queries, { name, boot }: NodeIdentity): AskBalancers {
   return async (question, nodes, { timeoutMs, signal, onAnswer, onRefusal }) => {
     const query: Query<{ node: string; boot: string }, Answer> =
@@ -46,7 +46,7 @@ export function askBalancers(queries: Queries, { name, boot }: NodeIdentity): As
   };
 }
 
-/** Passes each answer on as soon as it comes, once. */
+/** Calls `onAnswer` once for each answer, as soon as it arrives. */
 function forEachNew(
   onAnswer: (node: string, answer: Answer) => void,
 ): (answers: ReadonlyMap<string, Answer>) => false {

@@ -9,9 +9,9 @@ export const PASSED: CheckResult = { passed: true };
 
 export interface FailedCheck {
   readonly passed: false;
-  /** Why, for a log line. */
+  /** The reason, for the log. */
   readonly problem: string;
-  /** Nothing listens on the port. That is certain, unlike a single slow or wrong answer. */
+  /** The failure is conclusive, as with a refused connection. A single slow or wrong response is not. */
   readonly refused: boolean;
 }
 
@@ -25,15 +25,12 @@ export type Probe = (signal: AbortSignal, app?: { readonly isReady: boolean }) =
 const LOCALHOST = '127.0.0.1';
 const USUAL_STATUS: StatusRange = { least: 200, most: 399 };
 
-/** An app that takes longer is not ready ... */
-const LIMIT_MS = 2_000;
-/**
- * ... unless the machine is busy: then all apps are slow, and taking them out of rotation and back is work for every
- * node.
- */
-const LIMIT_WHEN_BUSY_MS = 5_000;
+/** A check that takes longer fails. */
+const TIMEOUT_MS = 2_000;
+/** On a busy machine every app is slow, and moving them in and out of rotation adds load on every node. */
+const BUSY_TIMEOUT_MS = 5_000;
 
-/** How the node checks its app. Without details it is a GET that is answered with 2xx or 3xx. */
+/** How the node checks its app. By default, an HTTP check sends a GET and expects 2xx or 3xx. */
 export type AppCheck = Check & {
   readonly method?: string;
   readonly host?: string | undefined;
@@ -54,16 +51,16 @@ export function appCheck({
 export interface CheckedApp {
   readonly check: AppCheck;
   readonly port: number;
-  /** The node's address for the balancers; undefined where it has none. */
+  /** The address at which balancers reach the node; undefined if it has none. */
   readonly address: string | undefined;
-  /** Its last checks passed. */
+  /** Whether the app is currently considered ready. */
   readonly isReady: boolean;
 }
 
 /**
- * Checks the app on this node. It is checked at localhost, as many apps answer checks only there; one that does not
- * listen there is checked at the node's address. To become ready, an app must also accept connections at that address,
- * where the balancers reach it.
+ * Checks the app on localhost, because many apps allow health checks only from there. If the connection is
+ * refused, it tries the node's address. To become ready, an app must also accept connections at that address,
+ * which the balancers use.
  */
 export async function checkNode(
   { check, port, address, isReady }: CheckedApp,
@@ -82,11 +79,12 @@ export async function checkNode(
 }
 
 /**
- * Checks the app once, over a new connection: on an old one it may answer although it accepts no new ones. An HTTP
- * check passes with its status, a TCP check with the connection. Never rejects.
+ * Checks the app once. It opens a new connection, because an app can respond on an existing one while
+ * accepting no more. An HTTP check needs an expected status, and a TCP check only a connection. Never
+ * rejects.
  *
- * @param signal ends the check, which fails then
- * @param host the address at which the app is checked
+ * @param signal aborts the check, which then fails
+ * @param host the address to connect to
  */
 export function checkApp(
   check: AppCheck,
@@ -156,17 +154,18 @@ function requestHttp1(
   return new Promise((resolve) => {
     const headers = { host: hostFor(check, port), 'user-agent': 'rollcall-check', ...forwarded };
     const options = { host, port, path, method, headers, agent: false, signal };
-    // The balancers do not know the app's certificate either. Few apps need this module, or that for HTTP/2.
+    // Like the balancers, the check does not verify the certificate. Few apps need node:https or node:http2,
+    // so both are loaded lazily.
     const outgoing =
       protocol === 'https'
         ? process.getBuiltinModule('node:https').request({ ...options, rejectUnauthorized: false })
         : http.request(options);
-    const limit = limitOf(outgoing);
-    outgoing.on('close', () => clearTimeout(limit));
+    const timer = startTimeout(outgoing);
+    outgoing.on('close', () => clearTimeout(timer));
     outgoing.on('error', (error) => resolve(failed(`${method} ${path}`, error)));
     outgoing.on('response', (incoming) => {
       resolve({ status: incoming.statusCode ?? 0, location: incoming.headers.location });
-      // Reads the rest of the answer, whose errors do not matter.
+      // Discard the response body, and ignore its errors.
       incoming.on('error', () => undefined).resume();
     });
     outgoing.end();
@@ -183,13 +182,13 @@ function requestHttp2(
   return new Promise((resolve) => {
     const authority = host.includes(':') ? `[${host}]` : host;
     const session = process.getBuiltinModule('node:http2').connect(`http://${authority}:${port}`);
-    const limit = limitOf(session);
+    const timer = startTimeout(session);
     const end = () => session.destroy(new Error('the check was aborted'));
     if (signal.aborted) end();
     signal.addEventListener('abort', end);
     session.on('error', (error) => resolve(failed(`${method} ${path}`, error)));
     session.on('close', () => {
-      clearTimeout(limit);
+      clearTimeout(timer);
       signal.removeEventListener('abort', end);
       resolve({ passed: false, problem: `${method} ${path}: the app closed the connection`, refused: false });
     });
@@ -209,7 +208,7 @@ function requestHttp2(
   });
 }
 
-/** Apps may refuse hosts other than localhost. */
+/** Apps may reject hosts other than localhost. */
 function hostFor({ host }: HttpCheck, port: number): string {
   return host ?? `${LOCALHOST}:${port}`;
 }
@@ -217,13 +216,13 @@ function hostFor({ host }: HttpCheck, port: number): string {
 function checkTcp({ host, port }: Endpoint, signal: AbortSignal): Promise<CheckResult> {
   return new Promise((resolve) => {
     const socket = connect({ host, port });
-    const limit = limitOf(socket);
-    // Node's own option `signal` would leave a listener for each socket.
+    const timer = startTimeout(socket);
+    // The built-in `signal` option would leak one listener per socket.
     const end = () => socket.destroy(new Error('the check was aborted'));
     if (signal.aborted) end();
     signal.addEventListener('abort', end);
     socket.on('close', () => {
-      clearTimeout(limit);
+      clearTimeout(timer);
       signal.removeEventListener('abort', end);
     });
     socket.on('error', (error) => resolve(failed(`a connection to port ${port}`, error)));
@@ -238,7 +237,7 @@ function failed(what: string, error: NodeJS.ErrnoException): FailedCheck {
   return { passed: false, problem: `${what}: ${error.message}`, refused: error.code === 'ECONNREFUSED' };
 }
 
-/** @returns the timer that ends the check when it has taken too long */
-function limitOf(checking: Parameters<typeof endAfter>[1]): NodeJS.Timeout {
-  return endAfter(isMachineBusy() ? LIMIT_WHEN_BUSY_MS : LIMIT_MS, checking);
+/** @returns the timer that aborts the check when it times out */
+function startTimeout(checking: Parameters<typeof endAfter>[1]): NodeJS.Timeout {
+  return endAfter(isMachineBusy() ? BUSY_TIMEOUT_MS : TIMEOUT_MS, checking);
 }

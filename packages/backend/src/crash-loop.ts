@@ -3,11 +3,11 @@ import type { FailedCheck } from './check.ts';
 
 /** This many short runs in a row are a crash loop. */
 const RUNS_IN_A_LOOP = 3;
-/** A run of this length is not short. */
+/** A run that lasts this long resets the count of short runs. */
 const STABLE_MS = 30_000;
-/** A crash loop is over when the current run is this many times as long as the longest short one ... */
+/** A crash loop is over once the current run has lasted this multiple of the longest short run. */
 const RECOVERY_FACTOR = 2;
-/** ... and at least this long. So an app that only exited until its database was up is ready soon. */
+/** The minimum recovery time. It is short, so an app that only crashed until its database was up is ready soon. */
 const MIN_RECOVERY_MS = 2_000;
 
 type Status = Pick<ServiceStatus, 'name' | 'up' | 'since'>;
@@ -69,10 +69,10 @@ function nextHistory(before: History | undefined, status: Status): History {
   return { status, hasExited: true, shortRuns: before.shortRuns + 1, longestMs };
 }
 
-/** The texts have no numbers, as each new text is logged. */
+/** The messages contain no numbers, because every changed message is logged. */
 function describe({ status, hasExited, shortRuns, longestMs }: History, now: number): string | undefined {
   const recoveryMs = Math.min(STABLE_MS, Math.max(MIN_RECOVERY_MS, RECOVERY_FACTOR * longestMs));
-  // Absolute, as the clock may be set back.
+  // Use the absolute value, because the clock may be set back.
   const hasRecovered = status.up && Math.abs(now - status.since) >= recoveryMs;
   if (shortRuns >= RUNS_IN_A_LOOP && !hasRecovered) return 'is in a crash loop';
   return hasExited && !status.up ? 'has exited' : undefined;

@@ -1,29 +1,29 @@
-/** First a balancer is asked to send no new requests here, then whether none is in flight any more. */
+/** `drain` stops a balancer from sending new requests. `idle` then waits for the requests in flight. */
 export type Question = 'drain' | 'idle';
 
 export interface BalancerProgress {
   readonly node: string;
-  /** It sends no new requests here. */
+  /** The balancer has stopped sending new requests to this node. */
   readonly applied: boolean;
-  /** It has none in flight here. */
+  /** The balancer has no requests in flight to this node. */
   readonly idle: boolean;
-  /** Requests in flight here, as of its last answer. */
+  /** The number of requests in flight, as of the balancer's last answer. */
   readonly inFlight?: number;
-  /** The question that waits for its answer. */
+  /** The pending query. */
   readonly asked?: Question;
 }
 
 /** One entry for each balancer that the drain waits for. */
 export type Progress = readonly BalancerProgress[];
 
-/** Waits for these balancers: no longer for one that left, from the start for a new one. */
+/** Updates the balancers to wait for: drops those that have left, and adds new ones without progress. */
 export function waitFor(progress: Progress, balancers: readonly string[]): Progress {
   return balancers.map(
     (node) => progress.find((each) => each.node === node) ?? { node, applied: false, idle: false },
   );
 }
 
-/** The balancers to ask now: each its next question, unless one waits for its answer. */
+/** Groups the balancers by the query to send next, and skips those that are idle or have one pending. */
 export function dueQuestions(progress: Progress): Readonly<Record<Question, readonly string[]>> {
   const due = progress.filter(({ idle, asked }) => !idle && asked === undefined);
   return {
@@ -36,12 +36,12 @@ export function asked(progress: Progress, question: Question, nodes: readonly st
   return progress.map((each) => (nodes.includes(each.node) ? { ...each, asked: question } : each));
 }
 
-/** The answer to either question. */
+/** The answer to either query. */
 export type Answer =
   | { readonly applied: boolean; readonly inFlight: number; readonly idle?: true }
   | { readonly idle: boolean; readonly inFlight: number };
 
-/** After a "no", the balancer is not asked again before the question has ended. */
+/** After a negative answer, the balancer is not queried again until the pending query has finished. */
 export function answered(progress: Progress, node: string, answer: Answer): Progress {
   const isYes = 'applied' in answer ? answer.applied : answer.idle;
   return progress.map((each) => {
@@ -51,7 +51,7 @@ export function answered(progress: Progress, node: string, answer: Answer): Prog
   });
 }
 
-/** Those who have not answered "yes" are to be asked again. */
+/** Marks the balancers that have not confirmed, so that they are queried again. */
 export function questionEnded(progress: Progress, question: Question, nodes: readonly string[]): Progress {
   return progress.map((each) =>
     nodes.includes(each.node) && each.asked === question ? notAsked(each) : each,
@@ -62,7 +62,7 @@ export function isDrained(progress: Progress): boolean {
   return progress.every(({ idle }) => idle);
 }
 
-/** The balancers whose requests are cut when the app ends now. One that never answered may have any number. */
+/** The balancers whose requests would be aborted if the app exited now. Without an answer, the count is unknown. */
 export function requestsInFlight(progress: Progress): { node: string; inFlight: number | 'unknown' }[] {
   return progress
     .filter(({ idle }) => !idle)

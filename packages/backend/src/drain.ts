@@ -32,7 +32,7 @@ export interface DrainParts {
   readonly onProgress: () => void;
 }
 
-/** A drain in the status. */
+/** A drain's progress, as the node's status reports it. */
 export interface DrainStatus {
   readonly askedAt: string;
   readonly balancers: readonly {
@@ -42,28 +42,28 @@ export interface DrainStatus {
   }[];
 }
 
-/**
- * After this time a question is asked again. `drain` is answered at once, and `idle` when nothing is in
- * flight.
- */
-const ANSWER_LIMIT_MS: Record<Question, number> = { drain: 1_000, idle: 2_000 };
+/** A query is retried after this timeout. `drain` is answered immediately, and `idle` once nothing is in flight. */
+const QUERY_TIMEOUT_MS: Record<Question, number> = { drain: 1_000, idle: 2_000 };
 
 /**
  * Serf discards an answer that arrives after its query's timeout, so a fixed timeout would never hear an overloaded
  * balancer. The timeout doubles with each query that a balancer misses, up to this value.
  */
-const MAX_ANSWER_LIMIT_MS = 8_000;
+const MAX_QUERY_TIMEOUT_MS = 8_000;
 
-/** The last refresh takes a few ms; without an agent, a node without a balancer would wait for its whole budget. */
-const REFRESH_LIMIT_MS = 2_000;
+/**
+ * The final refresh normally takes a few ms. If the Serf agent is down, it would otherwise use up the whole
+ * drain timeout, even on a node without balancers.
+ */
+const REFRESH_TIMEOUT_MS = 2_000;
 
-/** The pause after a question, so that a balancer that fails is not flooded. */
+/** The delay between queries, so that a failing balancer is not flooded. */
 const RETRY_MS = 100;
 
 /**
- * One drain: asks every balancer to send no new requests to this node, then waits until none is in flight. It waits for
- * a balancer that does not answer until that is no member any more. It refreshes the members at its beginning and its
- * end, as a balancer that has just joined may send requests, too.
+ * Has every balancer stop sending new requests to this node, then waits until none is in flight. It waits for
+ * an unresponsive balancer as long as that is a live member. The members are refreshed at the start and at
+ * the end, because a balancer that has just joined may also send requests.
  */
 export class Drain {
   readonly #parts: DrainParts;
@@ -81,7 +81,7 @@ export class Drain {
     this.#progress = balancers && waitFor([], balancers);
   }
 
-  /** Resolves when no request is in flight any more; or when the budget is over, with a warning of those that are. */
+  /** Resolves once no request is in flight, or at the timeout, with a warning about the remaining requests. */
   async run(budget: DrainBudget): Promise<void> {
     if (this.#progress) this.#logStart(this.#progress);
     else this.#log('waiting to discover the balancers');
@@ -96,7 +96,7 @@ export class Drain {
     this.#logEnd();
   }
 
-  /** To be called with all balancers when they have changed. */
+  /** Call this with the full list of balancers whenever it changes. */
   follow(balancers: readonly string[]): void {
     const progress = waitFor(this.#progress ?? [], balancers);
     if (this.#progress) this.#logLeft(this.#progress, balancers);
@@ -141,8 +141,8 @@ export class Drain {
   async #endUnlessOneJoined(): Promise<void> {
     if (this.#isRefreshing) return;
     this.#isRefreshing = true;
-    const limit = sleep(REFRESH_LIMIT_MS, undefined, { signal: this.#over.signal, ref: false });
-    await Promise.race([this.#parts.refresh(), limit]).catch(() => undefined);
+    const timeout = sleep(REFRESH_TIMEOUT_MS, undefined, { signal: this.#over.signal, ref: false });
+    await Promise.race([this.#parts.refresh(), timeout]).catch(() => undefined);
     this.#isRefreshing = false;
     if (this.#progress && isDrained(this.#progress)) this.#over.abort();
     else this.#step();
@@ -153,10 +153,10 @@ export class Drain {
     const { signal } = this.#over;
     const unanswered = new Set(nodes);
     const misses = Math.max(...nodes.map((node) => this.#misses.get(node) ?? 0));
-    const limitMs = Math.min(ANSWER_LIMIT_MS[question] * 2 ** misses, MAX_ANSWER_LIMIT_MS);
+    const timeoutMs = Math.min(QUERY_TIMEOUT_MS[question] * 2 ** misses, MAX_QUERY_TIMEOUT_MS);
     try {
       await this.#parts.ask(question, nodes, {
-        timeoutMs: Math.max(1, Math.min(limitMs, Math.ceil(deadline - steadyNow()))),
+        timeoutMs: Math.max(1, Math.min(timeoutMs, Math.ceil(deadline - steadyNow()))),
         signal,
         onAnswer: (node, answer) => {
           unanswered.delete(node);
@@ -172,7 +172,7 @@ export class Drain {
       if (!signal.aborted)
         this.#parts.log.warn({ err: error, question, balancers: nodes }, 'cannot query the balancers');
     }
-    // A balancer that stops does not answer, and has the status leaving.
+    // A stopping balancer does not answer. A refresh reveals that it is leaving.
     if (unanswered.size > 0 && !signal.aborted) this.#parts.refresh().catch(() => undefined);
     await sleep(RETRY_MS, undefined, { signal }).catch(() => undefined);
     if (!signal.aborted && this.#progress) this.#setProgress(questionEnded(this.#progress, question, nodes));
@@ -219,7 +219,7 @@ export class Drain {
     this.#parts.log.info({ ms: this.#ms, ...details }, message);
   }
 
-  /** Since the drain began. */
+  /** The time since the drain began. */
   get #ms(): number {
     return Math.round(steadyNow() - this.#startedAt);
   }

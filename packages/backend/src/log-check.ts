@@ -1,7 +1,7 @@
 import type { Context } from '@rollcall/handler';
 import type { Readiness } from './readiness.ts';
 
-/** Logs a check whose result is another one than before. */
+/** Logs a change in the health check's result. */
 export function logCheck(
   log: Context<unknown>['log'],
   { ready, since, lastProblem }: Readiness,

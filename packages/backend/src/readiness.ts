@@ -1,39 +1,42 @@
 import type { CheckResult } from './check.ts';
 
-/** Whether the app can take requests, by its checks. */
+/** Whether the app can serve requests, according to its health checks. */
 export interface Readiness {
   readonly ready: boolean;
-  /** Since when, in ms since the epoch. */
+  /** When `ready` last changed, in ms since the epoch. */
   readonly since: number;
-  /** Failed checks since the last that passed. */
+  /** The number of consecutive failed checks. */
   readonly failures: number;
   /** Why the last check failed; absent when it passed. */
   readonly lastProblem?: string;
 }
 
-/** Between checks of a ready app. When it is a service of the node and ends, it is checked at once. */
+/** The check interval for a ready app. If its s6 service exits, it is checked immediately. */
 const WHILE_READY_MS = 2_000;
-/** On a busy machine, which may have many nodes. */
+/** The interval on a busy machine, which may run many nodes. */
 const WHILE_READY_AND_BUSY_MS = 10_000;
 /** A short pause, as the second failure in a row takes the app out of rotation. */
 const AFTER_FAILURE_MS = 100;
 const FAILURES_TO_LEAVE = 2;
 
-/** An app that starts is checked this often at first ... */
+/** The shortest check interval for a starting app. */
 const MIN_STARTING_MS = 25;
-/** ... less often the longer it takes, ... */
+/** The interval grows as this fraction of the time for which the app has not been ready. */
 const SHARE_OF_TIME_WAITED = 0.005;
-/** ... and at least this often. */
+/** The longest check interval for a starting app. */
 const MAX_STARTING_MS = 250;
 
-/** A node's problem until its first check has ended. Swarm stops a task's predecessor as soon as there is none. */
+/**
+ * A node is unhealthy until its first check has finished, because Swarm stops the old task as soon as the new
+ * one is healthy.
+ */
 export const NOT_CHECKED = 'the app is not ready: its first check has not finished';
 
 export function notReadyYet(now: number): Readiness {
   return { ready: false, since: now, failures: 0 };
 }
 
-/** An app is ready with the first check that passes, until two fail in a row or nothing listens. */
+/** One passed check makes an app ready. It stays ready until two fail in a row, or one fails conclusively. */
 export function afterCheck(before: Readiness, result: CheckResult, now: number): Readiness {
   if (result.passed) {
     return { ready: true, since: before.ready ? before.since : now, failures: 0 };

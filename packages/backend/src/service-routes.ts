@@ -8,8 +8,8 @@ import {
 } from '@rollcall/membership';
 
 /*
- * When two services have the same route, the one that had it first gets the requests. So each node announces its routes
- * with the time since when its service has them.
+ * If two services request the same route, the earlier one gets it. So a node announces each route with the
+ * time at which its service first requested it.
  */
 
 const STARTED_AT = Math.round(performance.timeOrigin);
@@ -17,7 +17,7 @@ const STARTED_AT = Math.round(performance.timeOrigin);
 /**
  * The routes of a node that starts, or of one whose handler was restarted.
  *
- * @param before those that the earlier handler announced
+ * @param before the routes that the previous handler announced
  */
 export function initialRoutes(
   routes: readonly Route[],
@@ -27,7 +27,7 @@ export function initialRoutes(
   return routes.map((route) => ({ route, since: known.get(route) ?? STARTED_AT }));
 }
 
-/** The routes of a node that was drained: another service may have got them meanwhile, so they begin now. */
+/** Gives the routes new timestamps after a drain, because another service may have taken them meanwhile. */
 export function renewedRoutes(routes: readonly Route[]): readonly ServiceRoute[] {
   const since = Date.now();
   return routes.map((route) => ({ route, since }));
@@ -36,14 +36,14 @@ export function renewedRoutes(routes: readonly Route[]): readonly ServiceRoute[]
 export interface Self {
   readonly name: string;
   readonly service: string;
-  /** It was drained since it started. */
+  /** Whether the node has been drained since it started. */
   readonly wasDrained: boolean;
 }
 
 /**
- * The routes of a node with the earliest times that its service's nodes announce, so that the times stay the same in a
- * rolling update. A failed node does not count, as another service may have its route now. Nor does a draining one for
- * a node that was drained as well.
+ * Gives each route the earliest timestamp that any node of the service announces, so that it survives a
+ * rolling update. Failed nodes are ignored, because another service may now hold their routes. A node that
+ * has been drained also ignores draining nodes.
  */
 export function withEarliestTimes(
   serviceRoutes: readonly ServiceRoute[],

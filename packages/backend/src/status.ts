@@ -18,13 +18,13 @@ export interface BackendStatus {
     /** Why the last check failed. */
     readonly lastProblem?: string;
   };
-  /** While this node is draining or drained. */
+  /** Present while this node is draining or drained. */
   readonly drain?: DrainStatus;
 }
 
 export interface RouteStatus {
   readonly route: Route;
-  /** Since when the service has the route, ISO 8601. */
+  /** When the service first requested the route, in ISO 8601. */
   readonly since: string;
 }
 
@@ -49,7 +49,7 @@ export function backendStatus(
   };
 }
 
-/** How an earlier handler left the node, in this start of its container. */
+/** The state that a previous handler left since the container started. */
 export interface StateBefore {
   readonly state: BackendState;
   readonly readiness: Readiness;
@@ -69,9 +69,9 @@ const Status = v.object({
 });
 
 /**
- * A handler that is restarted changes nothing for the app: the node stays in rotation, or drained.
+ * Restores the state after a handler restart, so that the node stays in rotation or stays drained.
  *
- * @returns undefined where there was no earlier handler, or it had no status yet
+ * @returns undefined if there was no previous handler, or it had no status yet
  */
 export function stateBefore(before: Before | undefined): StateBefore | undefined {
   const status = v.safeParse(Status, before?.roleStatus);

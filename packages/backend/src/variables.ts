@@ -23,7 +23,7 @@ import {
 
 /** With the longest values, 264 of the 512 bytes of tags are left for routes. */
 const CHECK_LENGTH_MAX = 128;
-/** Some thousand hosts. */
+/** Enough for a few thousand hosts. */
 const ROUTES_BYTES_MAX = 65_536;
 const SETTINGS_BYTES_MAX = 16_384;
 
@@ -32,10 +32,10 @@ export interface StatusRange {
   readonly most: number;
 }
 
-/** In place of a port, for an app that takes no requests; in the environment it is the word `none`. */
+/** The parsed value of ROLLCALL_PORT=none, for an app that serves no requests. */
 export const NO_PORT = 0;
 
-/** The variables of a backend besides those of every image, with the defaults of its type. */
+/** A backend's variables, in addition to those that all images share, with the defaults of its type. */
 export function backendVariables(defaults: {
   readonly port: number;
   readonly check: string;
@@ -172,7 +172,7 @@ function defaultCheck(text: string): Check {
   throw new HandlerError('BAD_ROLE', `the check ${JSON.stringify(text)} is neither a path nor "tcp"`);
 }
 
-/** As long in the tags as any time until 2059. */
+/** No earlier timestamp has a longer encoding in the tags. */
 const LONGEST_TIME = Date.UTC(2059);
 
 /** The longest tags, without routes. */

@@ -10,15 +10,15 @@ import { type BackendStatus, backendStatus, type StateBefore } from './status.ts
 import { staysUp } from './stays-up.ts';
 import type { BackendConfig } from './variables.ts';
 
-/** As that of a backend, without what only balancers need. */
+/** A backend's status without the fields that concern balancers. */
 export interface WorkerStatus extends Omit<BackendStatus, 'port' | 'drain'> {
-  /** The app has ended, as a drain has asked it to. */
+  /** Whether the app has exited in response to a drain. */
   readonly hasEnded: boolean;
 }
 
 /**
- * A node whose app takes no requests, such as one that works off a queue. No balancer has to know it: it is drained when
- * its app has ended, which may first finish what it has begun.
+ * A node whose app serves no requests, such as a queue consumer. No balancer is involved: a drain lets the
+ * app finish its current work, and completes when the app exits.
  */
 export class Worker implements RunningRole {
   readonly #context: Context<BackendConfig>;
@@ -26,15 +26,15 @@ export class Worker implements RunningRole {
   readonly #probe: Probe | undefined;
   readonly #crashes: CrashLoopDetector;
   readonly #app: AppWatch;
-  /** A service may have ended since the last check. */
+  /** Whether an s6 service may have exited since the last check. */
   #hasChanged = true;
   #isDraining: boolean;
   #hasEnded = false;
 
   /**
-   * @param services the app's
-   * @param before how an earlier handler left the node, in this start of its container
-   * @param probe what else has to pass for the app to be ready
+   * @param services the app's s6 services
+   * @param before the state that a previous handler left since the container started
+   * @param probe an additional readiness check
    */
   constructor(
     context: Context<BackendConfig>,
@@ -98,7 +98,7 @@ export class Worker implements RunningRole {
   async #check({ ready: isReady }: Readiness, signal: AbortSignal): Promise<CheckResult> {
     const crash = this.#crashes.failure(Date.now());
     if (crash) return crash;
-    // Each look at a service is a process.
+    // Reading an s6 service's status spawns a process, so skip it if nothing has changed.
     const isKnown = isReady && !this.#hasChanged;
     this.#hasChanged = false;
     const result = isKnown ? PASSED : await staysUp(this.#context.services, this.#services, signal);
