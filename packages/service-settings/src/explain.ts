@@ -73,7 +73,7 @@ export function explainSettings(shown: readonly string[], url: RequestUrl): Step
   });
 }
 
-/** Formats a step for people. */
+/** Formats a step for display. */
 export function formatStep({ text, status }: Step): string {
   return status === undefined ? text : `${text}: ${status}`;
 }
