@@ -29,7 +29,7 @@ export class TemplateError extends Error {
   readonly file: string;
   readonly line: number;
   readonly column: number;
-  /** The variable, helper or partial that is wrong, as in the template. */
+  /** The offending variable, helper or partial, as the template spells it. */
   readonly subject: string | undefined;
 
   constructor(

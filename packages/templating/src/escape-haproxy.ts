@@ -1,12 +1,12 @@
 const PLAIN = /^[A-Za-z0-9._:/@,=+[\]-]+$/;
 
 /**
- * Escapes a value as one word of a HAProxy configuration that cannot end the word, the quotes around it or the line:
- * every byte that may have a meaning becomes `\xNN`, which HAProxy reads outside quotes and in double quotes
- * (configuration.txt, 2.2 "Quoting and escaping"). Throws `RangeError` for control characters, and for an empty text,
- * which no keyword takes.
+ * Escapes a value as one word of an HAProxy configuration, so that it cannot break out of the word, its
+ * quotes or the line. Every special byte becomes `\xNN`, which HAProxy decodes both unquoted and in double
+ * quotes (configuration.txt, 2.2 "Quoting and escaping"). Throws `RangeError` for control characters, and for
+ * an empty string, which no keyword accepts.
  *
- * Not covered: in a log format, a percent sign keeps its meaning.
+ * A percent sign still keeps its meaning in a log format.
  */
 export function escapeHaproxy(value: string): string {
   if (value === '') throw new RangeError('is empty');

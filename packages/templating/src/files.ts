@@ -13,7 +13,7 @@ export async function readIfPresent(path: string): Promise<string | undefined> {
 }
 
 /**
- * As `readIfPresent`, for a file that people write: see `decodeText`. Throws `FileError` FILE_NOT_READ,
+ * Like `readIfPresent`, for a file that users edit; see `decodeText`. Throws `FileError` FILE_NOT_READ,
  * FILE_NOT_UNICODE.
  */
 export async function readTextIfPresent(path: string): Promise<string | undefined> {
@@ -31,18 +31,18 @@ async function readBytes(path: string): Promise<Buffer | undefined> {
 }
 
 /**
- * Decodes a file as people and their editors save it: UTF-8 or UTF-16, with or without a byte-order mark, with any line
- * ends, which become `\n`. The letters of an older code page cannot be known.
+ * Decodes UTF-8 or UTF-16, with or without a byte-order mark, and normalizes line endings to `\n`. Legacy
+ * code pages are rejected, because they cannot be identified.
  *
- * @param path for the message
- * @throws FileError `FILE_NOT_UNICODE`, with the line
+ * @param path is only used in the error message
+ * @throws FileError `FILE_NOT_UNICODE`, with the line number
  */
 export function decodeText(bytes: Buffer, path: string): string {
   const text = utf16(bytes) ?? utf8(bytes, path);
   return text.replace(/^\uFEFF/, '').replace(/\r\n?/g, '\n');
 }
 
-/** Undefined for anything else. Without a mark, such files are taken to begin with an ASCII character. */
+/** Returns undefined for other encodings. Without a byte-order mark, the first character is assumed to be ASCII. */
 function utf16(bytes: Buffer): string | undefined {
   const [first, second] = bytes;
   if (first === undefined || second === undefined || bytes.length % 2 > 0) return undefined;
@@ -62,23 +62,23 @@ function utf8(bytes: Buffer, path: string): string {
 }
 
 export interface WriteOptions {
-  /** Whether the file survives a power cut: it is on the disk when the write resolves. Default true. */
+  /** Whether to fsync the file, so that it survives a power failure. Default true. */
   readonly durable?: boolean;
   /** The mode of a new file. Default 0644. */
   readonly mode?: number;
 }
 
 /**
- * Writes `text` (UTF-8) unless the file has it already; resolves to whether it was written. Readers see the old file or
- * the new one, never a part. An existing file keeps its mode. Throws `FileError` FILE_NOT_WRITTEN, and leaves nothing
- * behind.
+ * Atomically writes `text` (UTF-8) unless the file already has that content, and resolves to whether it
+ * wrote. An existing file keeps its mode. On failure, it removes its temporary file and throws `FileError`
+ * FILE_NOT_WRITTEN.
  */
 export async function writeIfChanged(
   path: string,
   text: string,
   { durable = true, mode = NEW_FILE_MODE }: WriteOptions = {},
 ): Promise<boolean> {
-  // A file that cannot be read can be replaced all the same, if its directory is writable.
+  // An unreadable file can still be replaced if its directory is writable.
   const present = await readIfPresent(path).catch(() => undefined);
   if (present === text) return false;
   const temporary = join(dirname(path), `.${basename(path)}.${Math.random().toString(36).slice(2)}`);
@@ -105,7 +105,7 @@ async function writeNew(path: string, text: string, mode: number, durable: boole
   }
 }
 
-/** Only then a rename is on the disk. */
+/** A rename is durable only after its directory has been synced. */
 async function syncDirectory(path: string): Promise<void> {
   const directory = await open(path, 'r');
   try {

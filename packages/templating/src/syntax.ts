@@ -9,16 +9,16 @@ export interface Known {
   readonly partials: ReadonlySet<string>;
 }
 
-/** Helpers that strictSyntax() adds; a template cannot have their names. */
+/** The helpers that strictSyntax() inserts. Their names are not valid identifiers in a template. */
 export const REQUIRE = '<require>';
 export const ESCAPE = '<escape>';
 
-/** The blocks of Handlebars that are allowed. Its helper `log` prints, and `lookup` hides missing values. */
+/** The allowed built-in helpers. `log` is excluded because it prints, and `lookup` because it hides missing values. */
 export const BLOCKS = new Set(['if', 'unless', 'each', 'with']);
 
 /**
- * Parses a template and makes it strict: each variable passes the helper REQUIRE, and each output ESCAPE. The `strict`
- * of Handlebars ignores missing arguments. Throws `TemplateError`.
+ * Parses a template, and wraps each variable in REQUIRE and each output in ESCAPE. Handlebars' own `strict`
+ * option is not enough, because it ignores missing helper arguments. Throws `TemplateError`.
  */
 export function strictSyntax(text: string, file: string, known: Known): hbs.AST.Program {
   const program = parse(text, file);
@@ -161,7 +161,7 @@ function pathTo(helper: string, { loc }: Node): hbs.AST.PathExpression {
   return { type: 'PathExpression', data: false, depth: 0, parts: [helper], original: helper, loc };
 }
 
-/** The arguments of the two helpers. */
+/** The hash arguments of REQUIRE and ESCAPE. */
 export type PositionHash = Position & { readonly subject: string };
 
 function positionHash(subject: string, node: Node, file: string): hbs.AST.Hash {

@@ -12,16 +12,16 @@ export interface TemplateOptions {
   readonly file: string;
   /** Escapes a value for the format of the output. What it throws becomes VALUE_REFUSED. */
   readonly escape: (value: string) => string;
-  /** Templates that this one and each other may include: `{{> name}}`. */
+  /** Partials, included as `{{> name}}`. They can include each other. */
   readonly partials?: Readonly<Record<string, string>>;
-  /** Functions of a template's arguments: `{{name argument}}`. What they return is escaped like any value. */
+  /** Helpers, called as `{{name argument}}`. Their results are escaped like any other value. */
   readonly helpers?: Readonly<Record<string, (...values: never[]) => unknown>>;
 }
 
 /**
- * Compiles a Handlebars template, strictly: a variable without a value (undefined), an unknown helper and an unknown
- * partial are errors, as is output that is not escaped. `null` and `false` are values: for `{{#if}}`, not for output.
- * Inherited properties do not exist. Throws `TemplateError`.
+ * Compiles a Handlebars template strictly: undefined variables, unknown helpers, unknown partials and
+ * unescaped output are errors. `null` and `false` are valid in `{{#if}}`, but `null` cannot be output.
+ * Inherited properties are not accessible. Throws `TemplateError`.
  */
 export function compileTemplate<Values>(text: string, options: TemplateOptions): Template<Values> {
   const { file, partials = {}, helpers = {} } = options;
@@ -36,7 +36,7 @@ export function compileTemplate<Values>(text: string, options: TemplateOptions):
     environment.compile(strictSyntax(source, name, known), {
       knownHelpers,
       knownHelpersOnly: true,
-      // ESCAPE does it; Handlebars would escape for HTML.
+      // The ESCAPE helper replaces Handlebars' HTML escaping.
       noEscape: true,
     });
 
@@ -68,14 +68,14 @@ function requireValue(value: unknown, { hash }: Options): unknown {
 
 function output(value: unknown, position: PositionHash, escaped: TemplateOptions['escape']): string {
   const { subject } = position;
-  const refuse = (why: string, cause?: unknown) =>
+  const rejection = (why: string, cause?: unknown) =>
     new TemplateError('VALUE_REFUSED', position, `the value of "${subject}" ${why}`, { subject, cause });
   if (typeof value !== 'string' && typeof value !== 'number' && typeof value !== 'boolean') {
-    throw refuse('is neither a string nor a number');
+    throw rejection('is neither a string nor a number');
   }
   try {
     return escaped(String(value));
   } catch (error) {
-    throw refuse(error instanceof Error ? error.message : String(error), error);
+    throw rejection(error instanceof Error ? error.message : String(error), error);
   }
 }
