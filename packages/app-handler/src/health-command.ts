@@ -3,16 +3,16 @@ import { existsSync, readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import type { CheckResult, Probe } from '@rollcall/backend';
 
-/** An image's HEALTHCHECK, as `rollcall wrap` writes it down. */
+/** An image's HEALTHCHECK, as `rollcall wrap` records it. */
 export interface HealthCommand {
   readonly command: readonly string[];
   readonly intervalMs: number;
   readonly timeoutMs: number;
-  /** So many failures in a row take a ready app out. */
+  /** This many consecutive failures take a ready app out of rotation. */
   readonly retries: number;
 }
 
-/** As Docker does it from version 25 on where an image says nothing else: an app that starts is waited for. */
+/** A starting app is checked at a shorter interval, like the start interval in Docker 25 and later. */
 const WHILE_STARTING_MS = 500;
 
 /** Gives a command the container's own environment and working directory. */
@@ -23,10 +23,9 @@ export function readHealthCommand(path: string): HealthCommand | undefined {
 }
 
 /**
- * Asks the image's own command whether the app is well, as often as the image wants it asked. In between, what it said last
- * holds.
+ * Runs the image's HEALTHCHECK command at the image's interval, and returns the cached result in between.
  *
- * @param run resolves when the command has ended well
+ * @param run resolves if the command exits with 0
  */
 export function healthProbe(
   { command, intervalMs, timeoutMs, retries }: HealthCommand,

@@ -3,8 +3,8 @@ import { oneOf, parsed } from '@rollcall/handler';
 import { defineService } from '@rollcall/supervision';
 import { healthProbe, readHealthCommand } from './health-command.ts';
 
-/** What the image itself says of its app, where `rollcall wrap` made the node of it: the words that start it, and its HEALTHCHECK. */
-const WORDS = '/opt/rollcall/app/command';
+/** `rollcall wrap` records the original image's command and HEALTHCHECK in these two files. */
+const COMMAND_FILE = '/opt/rollcall/app/command';
 const health = readHealthCommand('/opt/rollcall/app/health.json');
 
 const command = parsed<string | undefined>({
@@ -31,13 +31,13 @@ const PORT = 8080;
 
 const app = defineService({
   name: 'app',
-  command: { variable: command.name, file: WORDS, default: [] },
+  command: { variable: command.name, file: COMMAND_FILE, default: [] },
   restart: { backoff: { deaths: 5, withinSeconds: 20, forSeconds: 10 } },
   port: { variable: 'ROLLCALL_PORT', default: PORT },
   log: 'app',
 });
 
-/** The role of a node whose image knows nothing of Rollcall. */
+/** The role of a node that runs an existing image's app, unmodified. */
 export default backendRole({
   name: 'app',
   port: PORT,
