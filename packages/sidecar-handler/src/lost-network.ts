@@ -1,11 +1,11 @@
 import { networkInterfaces } from 'node:os';
 import type { Context } from '@rollcall/handler';
 
-const LOOK_EVERY_MS = 500;
+const POLL_INTERVAL_MS = 500;
 
 /**
- * Ends the container when its network is gone. The network of the app's container ends with it, and a restarted one has
- * a new network, which only a restarted sidecar joins.
+ * Stops the container when its network is gone. The network disappears when the app's container stops. A
+ * restarted app gets a new network namespace, which the sidecar can only join by restarting too.
  */
 export function endWithoutNetwork({ log, services }: Pick<Context<unknown>, 'log' | 'services'>): void {
   const timer = setInterval(() => {
@@ -16,7 +16,7 @@ export function endWithoutNetwork({ log, services }: Pick<Context<unknown>, 'log
         'restart the sidecar (the engine does so automatically if the app restarts immediately)',
     );
     void services.fail(0);
-  }, LOOK_EVERY_MS);
+  }, POLL_INTERVAL_MS);
   timer.unref();
 }
 
