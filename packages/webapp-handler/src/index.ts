@@ -33,7 +33,7 @@ const app = defineService({
   log: 'app',
 });
 
-/** The role of a web node: the user's own app, or the demo. */
+/** The role of a web node: a custom app, or the demo. */
 export default backendRole({
   name: 'webapp',
   port: PORT,
