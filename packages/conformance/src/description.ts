@@ -13,10 +13,10 @@ import { compile, defineService, type Service } from '@rollcall/supervision';
 import fc from 'fast-check';
 
 const VARIABLE_NAME = /^(X_)?ROLLCALL_[A-Z][A-Z0-9]*(_[A-Z0-9]+)*$/;
-/** Values that users may set. */
+/** Unusual values that users might set. */
 const ODD_TEXTS = [' ', '-1', '0', '/', '\n', '\0', '{{', '💥', 'x'.repeat(10_000)];
 
-/** Checks of the role before it runs, by their names. */
+/** The static checks of a role's definition, by name. */
 export function descriptionChecks(role: Role): Record<string, () => Promise<void>> {
   const variables = Object.values(role.variables);
   return {
@@ -74,7 +74,7 @@ function variablesOf({ command, port, stop }: Service): string[] {
 /** More than fits into the tags of a node. */
 const MAX_LENGTH = 600;
 
-/** Texts of any length, of the kinds that variables take. */
+/** Generators for the kinds of string that variables accept, at any length. */
 const KINDS: readonly ((length: number) => string)[] = [
   (length) => 'x'.repeat(length),
   (length) => `/${'x'.repeat(length - 1)}`,
@@ -96,13 +96,13 @@ function longest(variable: Variable<unknown>): unknown {
   return variable.fallback;
 }
 
-/** By bisection, as all numbers from the default up to some limit are allowed. */
+/** Finds the largest valid value by bisection, assuming that every number from the default up to it is valid. */
 function greatest({ parse }: Variable<unknown>, fallback: number): number {
   let allowed = fallback;
-  let refused = 1e9;
-  while (refused - allowed > 1) {
-    const middle = Math.floor((allowed + refused) / 2);
-    if (parse(String(middle)) === undefined) refused = middle;
+  let rejected = 1e9;
+  while (rejected - allowed > 1) {
+    const middle = Math.floor((allowed + rejected) / 2);
+    if (parse(String(middle)) === undefined) rejected = middle;
     else allowed = middle;
   }
   return allowed;

@@ -78,11 +78,11 @@ export class InMemoryNode {
       announce: async (announcement: BackendAnnouncement) => void this.announced.push(announcement),
       statusChanged: nothing,
       healthy: nothing,
-      // Some of these classes have more members, which no role needs.
+      // The real classes have more members, which no role needs.
     } satisfies Record<Exclude<keyof Context<never>, 'before'>, unknown> as unknown as Context<never>;
   }
 
-  /** Two balancers, a backend, and the node itself. */
+  /** Gives the role a view with two balancers, a backend and the node itself. */
   showMembers(running: RunningRole): void {
     this.#view = view;
     running.viewChanged?.(view, []);

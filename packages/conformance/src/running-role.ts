@@ -4,11 +4,11 @@ import { type Before, type Role, type RunningRole, steadyNow } from '@rollcall/h
 import { InMemoryNode } from './in-memory-node.ts';
 
 /** Enough for every hook on a busy machine. */
-const LIMIT_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
 type Check = (running: RunningRole, node: InMemoryNode) => Promise<void>;
 
-/** Checks of the running role, by their names. */
+/** The checks of a running role, by name. */
 export function runningRoleChecks(role: Role): Record<string, () => Promise<void>> {
   const whileRunning = (check: Check) => () => run(role, check);
   return {
@@ -76,7 +76,7 @@ async function run(role: Role, check: Check, before?: Before): Promise<void> {
   }
 }
 
-/** Drains; the budget is over as soon as the role has sent a query. */
+/** Runs a drain that times out as soon as the role has sent a query, or after 1 s. */
 async function drainUnanswered(running: RunningRole, node: InMemoryNode): Promise<void> {
   const over = new AbortController();
   const budget = { signal: over.signal, deadline: steadyNow() + 1_000 };
@@ -92,14 +92,14 @@ function checkStatus(running: RunningRole): void {
 }
 
 async function within<T>(hook: string, task: T | Promise<T>): Promise<T> {
-  const limit = new AbortController();
-  const tooLate = pause(LIMIT_MS, undefined, { signal: limit.signal }).then(() =>
-    fail(`${hook}() did not return within ${LIMIT_MS} ms`),
+  const timeout = new AbortController();
+  const tooLate = pause(TIMEOUT_MS, undefined, { signal: timeout.signal }).then(() =>
+    fail(`${hook}() did not return within ${TIMEOUT_MS} ms`),
   );
   tooLate.catch(() => undefined);
   try {
     return await Promise.race([task, tooLate]);
   } finally {
-    limit.abort();
+    timeout.abort();
   }
 }
