@@ -106,7 +106,7 @@ export class CertificateManager {
     return this.#records.values();
   }
 
-  /** Takes over what is newer in the records of a peer. */
+  /** Merges the newer parts of a peer's records. */
   merge(records: readonly HostRecord[]): void {
     for (const record of records) this.#records.merge(record);
   }

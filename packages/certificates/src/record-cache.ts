@@ -52,7 +52,7 @@ export class RecordCache {
     return true;
   }
 
-  /** Takes over what is newer in a peer's record. */
+  /** Merges the newer parts of a peer's record. */
   merge(theirs: HostRecord): void {
     const merged = mergeRecords(this.get(theirs.host), theirs);
     if (!merged) return;
