@@ -9,7 +9,7 @@ let ha: Balancer;
 let browser: TestContainer;
 
 const SITE = 'site.rollcall.test';
-/** Answers with a page that says by which protocol the browser got it. */
+/** Serves a page that displays the protocol over which the browser loaded it. */
 const APP = `require('node:http').createServer((_, answer) => {
   answer.setHeader('content-type', 'text/html');
   answer.end('<p></p><script>document.querySelector("p").textContent = performance.getEntriesByType("navigation")[0].nextHopProtocol</script>');
@@ -50,7 +50,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster?.close());
 
-/** What is on a page once its scripts have run. */
+/** Returns a page's DOM after its scripts have run. */
 async function domOf(url: string, ...options: string[]): Promise<string> {
   const { stdout } = await browser.exec([
     ...['timeout', '60', 'chromium', '--headless', '--no-sandbox', '--disable-background-networking'],
@@ -120,7 +120,7 @@ describe('the dashboard of a large cluster', () => {
   });
 });
 
-/** By this a browser trusts the certificate of the balancer's own authority. */
+/** Identifies the site's public key, so that the browser can trust its certificate from the local CA. */
 function keyOfSite(): Promise<string> {
   return new Promise((resolve, reject) => {
     const options = {
@@ -141,7 +141,7 @@ function keyOfSite(): Promise<string> {
   });
 }
 
-it('loads a page by HTTP/2, and by HTTP/3 once it knows of that', async () => {
+it('loads a page over HTTP/2, and over HTTP/3 once it knows of that', async () => {
   const trust = `--ignore-certificate-errors-spki-list=${await keyOfSite()}`;
   const protocolOf = async (...options: string[]) =>
     /<p>(.*?)<\/p>/.exec(await domOf(`https://${SITE}/`, trust, ...options))?.[1];

@@ -9,7 +9,7 @@ import { untilRouted } from './scripted/services.ts';
 let cluster: Cluster;
 let ha: Balancer;
 
-/** Answers as gRPC does: by HTTP/2 without TLS, with its status at the end. */
+/** Responds like a gRPC server: over HTTP/2 without TLS, with the status in a trailer. */
 const GRPC = `const { createServer } = require('node:http2');
 createServer().on('stream', (stream, headers) => {
   // A health check that times out resets its stream.

@@ -25,7 +25,8 @@ beforeEach(async () => {
 });
 
 const toS1 = { headers: { cookie: 'ROLLCALL=s1' } };
-const nodeOf = async (answer: ReturnType<Balancer['get']>) => (await answer).json<{ node: string }>().node;
+const nodeOf = async (response: ReturnType<Balancer['get']>) =>
+  (await response).json<{ node: string }>().node;
 
 it('a cookie with the name of its node keeps a client there', async () => {
   expect(await nodeOf(ha.get('/', toS1))).toBe('s1');
@@ -36,15 +37,15 @@ it('a cookie with the name of its node keeps a client there', async () => {
   ]);
 });
 
-it('an answer that a shared cache may store gets no cookie', async () => {
+it('a response that a shared cache may store gets no cookie', async () => {
   const { headers } = await ha.get('/?cache-control=public,max-age%3D60');
   expect(headers).toMatchObject({ 'cache-control': 'public,max-age=60' });
   expect(headers['set-cookie']).toBeUndefined();
-  // No cache stores this one, and some apps have sessions without a cookie.
+  // No cache stores this response, and some apps have sessions without a cookie.
   expect((await ha.get('/?cache-control=no-store')).headers['set-cookie']).toHaveLength(1);
 });
 
-it('with ROLLCALL_STICKY=off no answer gets a cookie of the balancer', async () => {
+it('with ROLLCALL_STICKY=off no response gets a cookie of the balancer', async () => {
   const plain = await cluster.balancer('plain', { env: { ROLLCALL_STICKY: 'off' } });
   await untilServing(plain, 's1 UP', 's2 UP');
   expect((await plain.get('/?set-cookie=session%3D1')).headers['set-cookie']).toEqual(['session=1']);
@@ -62,18 +63,18 @@ it('nodes that return one after the other all get requests soon', async () => {
   await untilServing(ha, 's1 UP', 's2 MAINT');
   await s2.announce('ready');
   await untilServing(ha, 's1 UP', 's2 UP');
-  const answers = await Promise.all(Array.from({ length: 20 }, () => nodeOf(ha.get('/'))));
-  expect(new Set(answers)).toEqual(new Set(['s1', 's2']));
+  const responses = await Promise.all(Array.from({ length: 20 }, () => nodeOf(ha.get('/'))));
+  expect(new Set(responses)).toEqual(new Set(['s1', 's2']));
 });
 
 describe('when a node asks to be drained', () => {
   it('it gets no new request after the answer, and sticky clients move to another node', async () => {
     expect(await s1.drain()).toMatchObject({ applied: true, inFlight: 0 });
-    const answers = await Promise.all(Array.from({ length: 20 }, () => nodeOf(ha.get('/', toS1))));
-    expect(new Set(answers)).toEqual(new Set(['s2']));
+    const responses = await Promise.all(Array.from({ length: 20 }, () => nodeOf(ha.get('/', toS1))));
+    expect(new Set(responses)).toEqual(new Set(['s2']));
   });
 
-  it('requests in flight are completed: a slow answer, an upload, a websocket', async () => {
+  it('requests in flight are completed: a slow response, an upload, a websocket', async () => {
     const slow = holdRequest(ha, toS1);
     const websocket = await KeptConnection.open(ha.url);
     await websocket.upgrade(toS1.headers.cookie);

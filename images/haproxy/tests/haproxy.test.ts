@@ -12,7 +12,7 @@ let s1: Backend;
 
 beforeAll(async () => {
   cluster = await Cluster.open('haproxy', AMPLE_TIME);
-  // Enough for the checks of a test during a stop.
+  // The drain timeout leaves time for assertions while the balancer is stopping.
   ha = await cluster.balancer('ha', { env: { ROLLCALL_DRAIN_SECONDS: '600' } });
   s1 = await Backend.start(cluster, 's1');
   await untilServing(ha, 's1 UP');
@@ -44,7 +44,7 @@ describe('the ports for operators', () => {
   });
 });
 
-describe('a change by hand is corrected', () => {
+describe('a manual change is corrected', () => {
   /** Name, address, states, weight and port of each server. */
   const servers = async () =>
     (await ha.runtime('show servers state web')).match(/^\d+ web .*/gm)?.map((line) => {

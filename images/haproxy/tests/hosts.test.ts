@@ -24,10 +24,10 @@ const start = (name: string, service: string, routes: string): Promise<ClusterNo
   cluster.web(name, { env: { ROLLCALL_SERVICE: service, ROLLCALL_ROUTE: routes } });
 
 const at = async (host: string, path = '/') => {
-  const answer = await ha.get(path, { headers: { host } });
-  return answer.status === 200 ? answer.json<{ host: string }>().host : `status ${answer.status}`;
+  const response = await ha.get(path, { headers: { host } });
+  return response.status === 200 ? response.json<{ host: string }>().host : `status ${response.status}`;
 };
-const untilAnswered = (node: string, host: string) =>
+const untilServedBy = (node: string, host: string) =>
   until(`${node} at ${host}`, () => at(host), { accept: (found) => found === node });
 
 it('the most exact host gets a request', async () => {
@@ -50,10 +50,10 @@ it('a new version keeps them and adds one, without a reload or a lost request', 
   const load = new Load(() => ha.get('/', { headers: { host: customers[499] ?? '' } }));
   await load.untilOutcome('200 shop1');
   await start('shop2', 'shop', ['new.example', ...customers].join());
-  await untilAnswered('shop2', 'new.example');
+  await untilServedBy('shop2', 'new.example');
   await cluster.nodes.find(({ name }) => name === 'shop1')?.container.stop();
-  await untilAnswered('all1', 'shop.example.com');
-  await untilAnswered('all1', 'x.eu.example.com');
+  await untilServedBy('all1', 'shop.example.com');
+  await untilServedBy('all1', 'x.eu.example.com');
   await load.untilOutcome('200 shop2');
   expect(Object.keys(await load.end()).sort()).toEqual(['200 shop1', '200 shop2']);
   expect(await workerOf(ha), 'no reload').toBe(worker);
@@ -61,9 +61,9 @@ it('a new version keeps them and adds one, without a reload or a lost request', 
 
 it('of two services with the same host, the later one is told so', async () => {
   await start('late1', 'late', `*.example.com,late.example`);
-  await untilAnswered('late1', 'late.example');
+  await untilServedBy('late1', 'late.example');
   expect(await at('a.example.com')).toBe('all1');
-  const refused = await until('the refusal', async () => (await balancerStatus(ha)).refusedClaims, {
+  const refused = await until('the rejection', async () => (await balancerStatus(ha)).refusedClaims, {
     accept: (claims) => claims.length > 0,
   });
   expect(refused).toEqual([

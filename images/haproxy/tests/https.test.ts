@@ -35,8 +35,8 @@ beforeAll(async () => {
 });
 afterAll(() => cluster?.close());
 
-/** This is longer than an order takes that fails once. */
-const ORDER_LIMIT_MS = 400_000;
+/** Long enough for an order that fails once and is retried. */
+const ORDER_TIMEOUT_MS = 400_000;
 
 /** The serial number of the certificate that all of these balancers serve. */
 async function serialAtAll(host: string, at: readonly Balancer[]): Promise<string> {
@@ -46,7 +46,7 @@ async function serialAtAll(host: string, at: readonly Balancer[]): Promise<strin
   };
   const [first = ''] = await until(`the same certificate for ${host} at ${at.length} balancers`, serials, {
     accept: ([one, ...others]) => /^200 [0-9A-F]+$/.test(one ?? '') && others.every((each) => each === one),
-    limitMs: ORDER_LIMIT_MS,
+    limitMs: ORDER_TIMEOUT_MS,
   });
   return first;
 }

@@ -71,24 +71,24 @@ it('a request waits if the only node leaves between its two hops', async () => {
   client.end();
 });
 
-it('a service in maintenance answers with its page at all balancers, also with one that comes later', async () => {
+it('a service in maintenance responds with its page at all balancers, also with one that comes later', async () => {
   await start('shop1', { ROLLCALL_SERVICE: 'shop', ROLLCALL_ROUTE: 'shop.example' });
   const shopAt = (balancer: Balancer) => balancer.get('/', { headers: { host: 'shop.example' } });
   const untilStatus = (balancer: Balancer, wanted: number) =>
     until(`${wanted} at ${balancer.name}`, () => shopAt(balancer), {
-      // An answer of a balancer that does not know the service yet has no such header.
+      // A balancer that does not know the service yet responds without Retry-After.
       accept: ({ status, headers }) =>
         status === wanted && (status === 200 || headers['retry-after'] === '60'),
     });
   await until('the shop', () => shopAt(ha), {
-    accept: (answer) => answer.status === 200 && answer.json<{ host: string }>().host === 'shop1',
+    accept: (response) => response.status === 200 && response.json<{ host: string }>().host === 'shop1',
   });
   const worker = await workerOf(ha);
   const tell = (word: string) => ha.container.exec(['/opt/rollcall/bin/maintenance', word, 'shop']);
   expect(await tell('on')).toMatchObject({ exitCode: 0 });
-  const answer = await untilStatus(ha, 503);
-  expect(answer.headers['retry-after']).toBe('60');
-  expect(answer.text()).toContain('The shop is closed');
+  const response = await untilStatus(ha, 503);
+  expect(response.headers['retry-after']).toBe('60');
+  expect(response.text()).toContain('The shop is closed');
   expect((await ha.get()).status).toBe(200);
   expect((await untilStatus(ha2, 503)).text()).toContain('Maintenance');
   const late = await cluster.balancer('ha3');
@@ -100,9 +100,9 @@ it('a service in maintenance answers with its page at all balancers, also with o
 
 it('without any node for long, people get a page of their own', async () => {
   await nodeNamed('s3')?.container.stop();
-  const answer = await until('the page', () => ha2.get(), {
+  const response = await until('the page', () => ha2.get(), {
     accept: ({ status }) => status === 503,
   });
-  expect(answer.headers['content-type']).toBe('text/html; charset=utf-8');
-  expect(answer.text()).toBe('<h1>Später</h1>\t<p>Wir sind "gleich" zurück</p>\t');
+  expect(response.headers['content-type']).toBe('text/html; charset=utf-8');
+  expect(response.text()).toBe('<h1>Später</h1>\t<p>Wir sind "gleich" zurück</p>\t');
 });

@@ -18,11 +18,11 @@ it('a client that one balancer limits is limited by the others, which it has har
   const [ha, ha2] = balancers;
   if (!ha || !ha2) throw new Error('there are two');
   const load = new Load(() => ha2.get());
-  const answer = await until('the limit at the other balancer', () => ha.get(), {
+  const response = await until('the limit at the other balancer', () => ha.get(), {
     accept: ({ status }) => status === 429,
-    // Far less often than it is allowed.
+    // Poll well below the rate limit.
     everyMs: 2_000,
   });
   await load.end();
-  expect(answer.headers['retry-after']).toBe('10');
+  expect(response.headers['retry-after']).toBe('10');
 });

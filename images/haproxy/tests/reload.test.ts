@@ -80,7 +80,7 @@ describe('the last working template stays in use, and the log has the reason, wh
       '{{hardStopSecnds}}',
       /haproxy\.cfg\.hbs:\d+:\d+: "hardStopSecnds" has no value/,
     ],
-    ['is refused by HAProxy', 'frontend more\n  nonsense', /unknown keyword 'nonsense'/],
+    ['is rejected by HAProxy', 'frontend more\n  nonsense', /unknown keyword 'nonsense'/],
     [
       'binds an address that the node does not have',
       'frontend more from http\n  bind 192.0.2.1:8080\n  default_backend web',

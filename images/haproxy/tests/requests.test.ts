@@ -12,7 +12,7 @@ let nodes: readonly Backend[];
 
 beforeAll(async () => {
   cluster = await Cluster.open('requests', AMPLE_TIME);
-  // A request waits 2 s for a server, which may be too short on a busy machine: here it waits again and again.
+  // The 2 s wait for a server can be too short on a busy machine, so this template repeats it.
   const template = builtInTemplate.text.replace(/.*http-request lua\.wait_for_server.*\n/, (line) =>
     line.repeat(100),
   );
@@ -47,8 +47,8 @@ describe("an app gets its client's address", () => {
 
   it('from the balancer, whatever headers the client sends', async () => {
     const client = await ownAddress();
-    const answer = await ha.get('/', { headers: { host: 'shop.example:8080', ...FORGED } });
-    expect(clientHeaders(answer.text())).toEqual({
+    const response = await ha.get('/', { headers: { host: 'shop.example:8080', ...FORGED } });
+    expect(clientHeaders(response.text())).toEqual({
       'x-forwarded-for': client,
       'x-forwarded-proto': 'http',
       'x-forwarded-host': 'shop.example:8080',
@@ -88,9 +88,9 @@ describe("an app gets its client's address", () => {
     await behind.container.exec(['sh', '-c', 'echo 0 > /proc/sys/net/ipv6/conf/lo/disable_ipv6'], {
       user: '0',
     });
-    const get = `require('node:http').get(process.argv[1], (answer) => answer.pipe(process.stdout))`;
+    const get = `require('node:http').get(process.argv[1], (response) => response.pipe(process.stdout))`;
     const inside = async (url: string) => (await behind.container.exec(['node', '-e', get, url])).stdout;
-    const text = await until('an answer by IPv6', () => inside('http://[::1]/'), { accept: Boolean });
+    const text = await until('a response over IPv6', () => inside('http://[::1]/'), { accept: Boolean });
     expect(clientHeaders(text)['x-real-ip']).toBe('::1');
     expect(await inside('http://[::1]:1936/')).toContain('Statistics Report');
     await behind.container.stop();
@@ -117,8 +117,8 @@ describe("an app gets its client's address", () => {
       );
       return await connection.read(expected);
     };
-    const answer = await ask(80, /^HTTP\/1.1 200 .*\}$/s);
-    expect(clientHeaders(/\{.*\}/s.exec(answer)?.[0] ?? '')).toMatchObject({
+    const response = await ask(80, /^HTTP\/1.1 200 .*\}$/s);
+    expect(clientHeaders(/\{.*\}/s.exec(response)?.[0] ?? '')).toMatchObject({
       'x-forwarded-for': '192.0.2.9',
       'x-real-ip': '192.0.2.9',
     });
@@ -163,7 +163,7 @@ describe('connections to an app', () => {
   });
 });
 
-describe('an app that closes the connection without an answer', () => {
+describe('an app that closes the connection without a response', () => {
   const broken = async () => (await Promise.all(nodes.map((node) => node.broken()))).reduce((a, b) => a + b);
 
   it.each([
@@ -177,10 +177,10 @@ describe('an app that closes the connection without an answer', () => {
     });
   });
 
-  it('causes no error when another node answers', async () => {
+  it('causes no error when another node responds', async () => {
     await inSteadyRotation(ha, async () => {
-      const answers = await Promise.all(Array.from({ length: 30 }, () => ha.get('/break?node=s2')));
-      expect(answers.filter(({ status }) => status !== 200)).toEqual([]);
+      const responses = await Promise.all(Array.from({ length: 30 }, () => ha.get('/break?node=s2')));
+      expect(responses.filter(({ status }) => status !== 200)).toEqual([]);
     });
   });
 
@@ -188,8 +188,8 @@ describe('an app that closes the connection without an answer', () => {
     await Promise.all(nodes.map((node) => node.keepIdle(1)));
     const clients = await Promise.all([1, 2, 3, 4].map(() => KeptConnection.open(ha.url)));
     for (let round = 0; round < 100; round += 1) {
-      const answers = await Promise.all(clients.map((client) => client.get('/')));
-      expect(answers.filter((answer) => !answer.startsWith('HTTP/1.1 200'))).toEqual([]);
+      const responses = await Promise.all(clients.map((client) => client.get('/')));
+      expect(responses.filter((response) => !response.startsWith('HTTP/1.1 200'))).toEqual([]);
     }
     for (const client of clients) client.end();
   });
@@ -198,7 +198,7 @@ describe('an app that closes the connection without an answer', () => {
 it('a request that finds no server up waits for the first one', async () => {
   await Promise.all(nodes.map((node) => node.announce('draining')));
   await untilServing(ha, 's1 MAINT', 's2 MAINT', 's3 MAINT');
-  const answer = ha.get('/', { limitMs: 300_000 });
+  const response = ha.get('/', { limitMs: 300_000 });
   await nodes[0]?.announce('ready');
-  expect((await answer).status).toBe(200);
+  expect((await response).status).toBe(200);
 });

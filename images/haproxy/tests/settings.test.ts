@@ -64,13 +64,13 @@ interface Seen {
   readonly url: string;
   readonly headers: Readonly<Record<string, string>>;
 }
-const seen = (answer: Answer) => answer.json<Seen>();
+const seen = (response: Answer) => response.json<Seen>();
 
-/** Requests go on while the shop gets a node with other settings, and its old one is stopped. */
+/** Replaces the shop's node with one that has different settings, under continuous load. */
 async function changeTo(
   settings: string,
   isInForce: () => Promise<boolean>,
-  mayAnswer: number,
+  allowedStatus: number,
 ): Promise<void> {
   const before = current;
   const load = new Load(() => ask('/'));
@@ -80,18 +80,19 @@ async function changeTo(
   await until(`${settings} to hold`, isInForce);
   expect(await before.container.stop()).toBe(0);
   await until('it to hold at the new node', isInForce);
-  const isExpected = (outcome: string) => [200, lastAnswer, mayAnswer].includes(Number.parseInt(outcome, 10));
+  const isExpected = (outcome: string) =>
+    [200, lastStatus, allowedStatus].includes(Number.parseInt(outcome, 10));
   expect(Object.keys(await load.end()).filter((outcome) => !isExpected(outcome))).toEqual([]);
   expect(await workerOf(ha), 'no reload').toBe(worker);
-  lastAnswer = mayAnswer;
+  lastStatus = allowedStatus;
 }
-/** What the settings before may have answered. */
-let lastAnswer = 200;
+/** The status that the previous settings may still produce. */
+let lastStatus = 200;
 
-const isAt = (path: string, options: RequestOptions, accept: (answer: Answer) => boolean) => async () =>
+const isAt = (path: string, options: RequestOptions, accept: (response: Answer) => boolean) => async () =>
   accept(await ask(path, options));
 
-it('sends clients on to www and back, to another host, and without a slash at the end', async () => {
+it('redirects clients to www and back, to another host, and without a trailing slash', async () => {
   await changeTo(
     'redirect-host=www\nredirect-slash=remove',
     isAt('/', {}, ({ status }) => status === 308),
@@ -116,17 +117,17 @@ it('changes the path, the host and headers, also with quotes and umlauts', async
   ].join('\r\n');
   await changeTo(
     settings,
-    isAt('/api/x', {}, (answer) => answer.status === 200 && seen(answer).url === '/v2/x'),
+    isAt('/api/x', {}, (response) => response.status === 200 && seen(response).url === '/v2/x'),
     200,
   );
-  const answer = await ask('/api/x?y=1');
-  expect(seen(answer)).toMatchObject({
+  const response = await ask('/api/x?y=1');
+  expect(seen(response)).toMatchObject({
     url: '/v2/x?y=1',
     headers: { host: 'app.internal', 'x-forwarded-prefix': '/api' },
   });
-  expect(Buffer.from(seen(answer).headers['x-shop'] ?? '', 'latin1').toString()).toBe('"Käse" & more');
-  expect(answer.headers).toMatchObject({ 'content-security-policy': "default-src 'self'; img-src *" });
-  expect(answer.headers.server).toBeUndefined();
+  expect(Buffer.from(seen(response).headers['x-shop'] ?? '', 'latin1').toString()).toBe('"Käse" & more');
+  expect(response.headers).toMatchObject({ 'content-security-policy': "default-src 'self'; img-src *" });
+  expect(response.headers.server).toBeUndefined();
   expect(seen(await ask('/apis')).url).toBe('/apis');
 });
 
@@ -184,7 +185,7 @@ it('lets in whom it should', async () => {
   expect(await ask('/cart?a=1')).toMatchObject({ status: 401, headers: { 'x-asked': '/cart?a=1' } });
 });
 
-it('compresses answers, and keeps clients at no node', async () => {
+it('compresses responses, and disables sticky sessions', async () => {
   await changeTo(
     'compression=on\nsticky=off\nbalance=least-connections',
     isAt(
@@ -197,7 +198,7 @@ it('compresses answers, and keeps clients at no node', async () => {
   expect((await ask('/')).headers['set-cookie']).toEqual(['session=1']);
 });
 
-it('a balancer that stops answers the idle clients of a service with compression, too', async () => {
+it('a balancer that stops responds to the idle clients of a service with compression, too', async () => {
   const stopping = await cluster.balancer('stopping');
   const { url, container } = stopping;
   await untilRouted(stopping, ['login1', current.name]);
@@ -207,7 +208,7 @@ it('a balancer that stops answers the idle clients of a service with compression
     return (await idle.read(/\r\n\r\n/)).split('\r\n')[0];
   };
   expect(await statusLine('login.example')).toBe('HTTP/1.1 200 OK');
-  // As at the container's stop, whose handler would end idle connections after a second.
+  // Stop HAProxy gracefully. If the container stopped, its handler would close idle connections after a second.
   await container.exec(['s6-svc', '-1', '/run/rollcall/scandir/haproxy']);
   await until('the port to be closed', () =>
     request(url).then(

@@ -24,20 +24,20 @@ it("a new balancer takes no request before it knows the cluster's services", asy
   ]);
   const hosts = { 'web.test': 's1', 'shop.test': 'shop1' };
   for (const [host, node] of Object.entries(hosts)) {
-    await until(`${node} to answer`, async () =>
+    await until(`${node} to respond`, async () =>
       (await ha.get('/', { headers: { host } })).text().includes(node),
     );
   }
 
   const late = await balancerAfter('ha2', 'sleep 1');
-  const firstAnswers = Object.keys(hosts).map((host) =>
-    until('any answer', () => late.get('/', { headers: { host } })),
+  const firstResponses = Object.keys(hosts).map((host) =>
+    until('any response', () => late.get('/', { headers: { host } })),
   );
-  const answers = (await Promise.all(firstAnswers)).map((answer) => answer.text());
-  expect(answers).toEqual(Object.values(hosts).map((node) => expect.stringContaining(`"host":"${node}"`)));
+  const responses = (await Promise.all(firstResponses)).map((response) => response.text());
+  expect(responses).toEqual(Object.values(hosts).map((node) => expect.stringContaining(`"host":"${node}"`)));
 });
 
-it('a balancer whose agent does not start answers all the same', async () => {
+it('a balancer whose agent does not start still responds', async () => {
   const alone = await balancerAfter('ha3', 'exec sleep 1000');
-  expect((await until('any answer', () => alone.get())).status).toBe(503);
+  expect((await until('any response', () => alone.get())).status).toBe(503);
 });

@@ -62,33 +62,33 @@ function ask(port: number, servername: string): Promise<{ issuer: string; text: 
       text += chunk;
     });
     socket.on('error', reject).on('close', () => resolve({ issuer: by, text }));
-    socket.setTimeout(30_000, () => socket.destroy(new Error('no answer')));
+    socket.setTimeout(30_000, () => socket.destroy(new Error('no response')));
   });
 }
 
-const untilAnswered = (port: number, host: string, node: string) =>
+const untilServedBy = (port: number, host: string, node: string) =>
   until(`${node} at ${host}:${port}`, () => ask(port, host), {
     accept: ({ text }) => text.includes(`"host":"${node}"`),
   });
 
 it('the balancer terminates TLS for a TCP service', async () => {
-  expect((await untilAnswered(5433, 'db.localhost', 'db')).issuer).toBe('Rollcall local CA');
+  expect((await untilServedBy(5433, 'db.localhost', 'db')).issuer).toBe('Rollcall local CA');
 });
 
 it('TLS is passed through to another service, on the same port and on the HTTPS port', async () => {
-  expect((await untilAnswered(5433, 'raw.localhost', 'raw')).issuer).toBe('the-app-itself');
-  expect((await untilAnswered(443, 'raw.localhost', 'raw')).issuer).toBe('the-app-itself');
+  expect((await untilServedBy(5433, 'raw.localhost', 'raw')).issuer).toBe('the-app-itself');
+  expect((await untilServedBy(443, 'raw.localhost', 'raw')).issuer).toBe('the-app-itself');
 });
 
 it('all other hosts are still served over HTTPS, with HSTS', async () => {
-  const { issuer, text } = await untilAnswered(443, 'site.localhost', 'site');
+  const { issuer, text } = await untilServedBy(443, 'site.localhost', 'site');
   expect(issuer).toBe('Rollcall local CA');
   expect(text).toMatch(/strict-transport-security: max-age=3600/i);
   expect(text).toMatch(/x-backend-ip/);
 });
 
 it.each(['TLSv1.2', 'TLSv1.3'] as const)('a %s session is resumed', async (maxVersion) => {
-  await untilAnswered(443, 'site.localhost', 'site');
+  await untilServedBy(443, 'site.localhost', 'site');
   // The agent keeps the session, but not the connection.
   const agent = new Agent({ maxVersion, servername: 'site.localhost', rejectUnauthorized: false });
   const isResumed = async () => {
@@ -102,7 +102,7 @@ it.each(['TLSv1.2', 'TLSv1.3'] as const)('a %s session is resumed', async (maxVe
 });
 
 it('an app may speak HTTPS itself, with any certificate', async () => {
-  await untilAnswered(443, 'secure.localhost', 'secure');
+  await untilServedBy(443, 'secure.localhost', 'secure');
   expect((await balancerStatus(ha)).refusedClaims).toEqual([]);
 });
 

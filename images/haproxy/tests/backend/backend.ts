@@ -11,15 +11,15 @@ import {
 
 const role = readFileSync(new URL('role.js', import.meta.url), 'utf8');
 
-/** For requests that end when the test wants it. */
+/** A long timeout, because the test decides when these requests complete. */
 const LIMIT_MS = 300_000;
 
-/** Sends a request that its node answers only after `release()`. */
+/** Sends a request that its node responds to only after `release()`. */
 export function holdRequest(ha: Balancer, options: RequestOptions = {}): Promise<Answer> {
   return ha.get('/hold', { limitMs: LIMIT_MS, ...options });
 }
 
-/** A web node that the test controls by HTTP: see role.js. */
+/** A web node that the test controls over HTTP; see role.js. */
 export class Backend {
   readonly node: ClusterNode;
 
@@ -79,8 +79,8 @@ export class Backend {
   }
 
   /**
-   * How many requests to `/break` it got. It closes their connections without an answer; `?node=NAME` limits that to a
-   * node.
+   * Counts requests to `/break`, which close the connection without a response. `?node=NAME` limits that to
+   * one node.
    */
   broken(): Promise<number> {
     return this.#command('/broken');
@@ -91,7 +91,7 @@ export class Backend {
     await this.#command(`/keep-idle?ms=${ms}`);
   }
 
-  /** Answers all held requests. */
+  /** Responds to all held requests. */
   async release(): Promise<void> {
     await this.#command('/release');
   }

@@ -68,7 +68,7 @@ export async function inSteadyRotation(
   }
 }
 
-/** The process ID of the worker that accepts new connections. After a reload, that serves before its master answers again. */
+/** The PID of the current worker. After a reload, it serves requests before the master responds again. */
 export async function workerOf(ha: Balancer): Promise<string> {
   return await until(
     "HAProxy's master to answer",

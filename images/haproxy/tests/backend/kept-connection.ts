@@ -30,7 +30,7 @@ export class KeptConnection {
     this.#socket.write(text);
   }
 
-  /** Sends a GET and keeps the connection. @returns the answer with its headers */
+  /** Sends a GET and keeps the connection. @returns the response with its headers */
   async get(path: string): Promise<string> {
     this.write(`GET ${path} HTTP/1.1\r\nHost: ha\r\n\r\n`);
     return await this.read(/\r\n\r\n.*\}$/s);

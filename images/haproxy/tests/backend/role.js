@@ -8,7 +8,7 @@ import { drainQuery, idleQuery } from '@rollcall/membership';
  * paths of its port.
  */
 const PORT = 3000;
-/** After this time the balancer is asked again, as by a real node: an answer may be lost on a busy machine. */
+/** Like a real node, retry the query after this timeout, because a busy machine can lose an answer. */
 const ANSWER_LIMIT_MS = 2_000;
 
 const tags = (state) => ({ service: 'web', port: PORT, state, weight: 100, check: { by: 'tcp' } });
@@ -33,7 +33,7 @@ export default defineHandler({
     const requestCounts = new WeakMap();
     const commands = {
       '/announce': async ({ searchParams }) => await announce(tags(searchParams.get('state'))),
-      // As a real node: without the tags, a balancer ends the drain after 10 s.
+      // Announce the state like a real node. Otherwise the balancer cancels the drain after 10 s.
       '/drain': async () => {
         await announce(tags('draining'));
         return await ask(drainQuery, ({ applied }) => applied);
@@ -58,7 +58,7 @@ export default defineHandler({
         request.socket.destroy();
         return;
       }
-      // The query's parameters become headers of the answer.
+      // Query parameters become response headers.
       for (const [name, value] of url.searchParams) if (url.pathname === '/') response.setHeader(name, value);
       const { socket } = request;
       requestCounts.set(socket, (requestCounts.get(socket) ?? 0) + 1);

@@ -21,7 +21,7 @@ export async function startWatchedNodes(cluster: Cluster): Promise<[Balancer, Ba
   await untilServing(ha, 's1 UP', 's2 UP');
   await until('both heartbeats', async () => (await balancerStatus(ha)).heartbeats?.length === 2);
   await until('HTTPS', async () => (await send(ha, {})).node !== 'failed');
-  // A process that continues runs its timers first, and would close connections on which requests have arrived.
+  // A resumed process runs its timers first, and would close connections on which requests have arrived.
   await Promise.all([s1, s2].map((node) => node.keepIdle(600_000)));
   return [ha, s1, s2];
 }

@@ -23,7 +23,7 @@ export class Load {
     });
   }
 
-  /** @returns how often each outcome came: `200 s1`, only the status if no app responded, or an error's message */
+  /** @returns how often each outcome occurred: `200 s1`, only the status if no app responded, or an error's message */
   async end(): Promise<Record<string, number>> {
     this.#isOver = true;
     await this.#running;

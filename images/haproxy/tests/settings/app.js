@@ -1,7 +1,7 @@
 import { createServer } from 'node:http';
 import { hostname } from 'node:os';
 
-// Answers with what it got. At /verify it decides for others, as a login service does; at /slow it takes its time.
+// Responds with what it received. /verify acts as an authentication service, and /slow responds late.
 createServer((request, response) => {
   const { url, headers } = request;
   if (url.startsWith('/verify')) {
