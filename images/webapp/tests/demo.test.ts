@@ -34,11 +34,11 @@ describe('the demo app', () => {
   });
   afterAll(() => void app.kill('SIGKILL'));
 
-  it('answers with its address and host name', async () => {
-    const answer = await request(at('/'));
-    const { ip, host } = answer.json<Greeting>();
-    expect(answer.json()).toMatchObject({ hello: 'world!' });
-    expect(answer.headers['x-backend-ip']).toBe(ip);
+  it('responds with its address and host name', async () => {
+    const response = await request(at('/'));
+    const { ip, host } = response.json<Greeting>();
+    expect(response.json()).toMatchObject({ hello: 'world!' });
+    expect(response.headers['x-backend-ip']).toBe(ip);
     expect(host).not.toBe('');
   });
 
@@ -53,9 +53,9 @@ describe('the demo app', () => {
   });
 
   it('starts a new session for an unknown session ID', async () => {
-    const answer = await request(at('/'), { headers: { cookie: 'NODESESSID=of-another-node' } });
-    expect(answer.json<Greeting>().sessionViews).toBe(1);
-    expect(answer.json<Greeting>().id).not.toBe('of-another-node');
+    const response = await request(at('/'), { headers: { cookie: 'NODESESSID=of-another-node' } });
+    expect(response.json<Greeting>().sessionViews).toBe(1);
+    expect(response.json<Greeting>().id).not.toBe('of-another-node');
   });
 
   it('delays GET /, but not GET /health', async () => {
@@ -73,15 +73,15 @@ describe('the demo app', () => {
   });
 
   it.each(['', 'null', '{}', '{"delay": "5"}', '{"delay": -1}', '{"delay": 60001}', ' '.repeat(5_000)])(
-    'refuses a delay of %j and names the allowed values',
+    'rejects a delay of %j and names the allowed values',
     async (body) => {
-      const answer = await post('/delay', body);
-      expect(answer.status).toBe(400);
-      expect(answer.text()).toContain('must');
+      const response = await post('/delay', body);
+      expect(response.status).toBe(400);
+      expect(response.text()).toContain('must');
     },
   );
 
-  it('answers an upload with its size and hash', async () => {
+  it('responds to an upload with its size and hash', async () => {
     const body = randomBytes(3_000_000);
     const sha256 = createHash('sha256').update(body).digest('hex');
     expect((await post('/echo', body)).json()).toMatchObject({ bytes: body.length, sha256 });
@@ -92,17 +92,17 @@ describe('the demo app', () => {
     expect((await request(at('/download?bytes=many'))).status).toBe(400);
   });
 
-  it('answers after the requested time', async () => {
+  it('responds after the requested time', async () => {
     expect((await request(at('/slow?ms=5'))).json()).toMatchObject({ ms: 5 });
   });
 
   it('sends events', async () => {
-    const answer = await request(at('/events?count=2'));
-    expect(answer.headers['content-type']).toBe('text/event-stream');
-    expect(answer.text().match(/^id: \d+$/gm)).toEqual(['id: 1', 'id: 2']);
+    const response = await request(at('/events?count=2'));
+    expect(response.headers['content-type']).toBe('text/event-stream');
+    expect(response.text().match(/^id: \d+$/gm)).toEqual(['id: 1', 'id: 2']);
   });
 
-  it('answers unknown paths with 404', async () => {
+  it('responds to unknown paths with 404', async () => {
     expect((await request(at('/nothing-here'))).status).toBe(404);
     expect((await request(`http://127.0.0.1:${port}//`)).status).toBe(404);
     expect((await request(at('/health'))).status).toBe(200);
@@ -122,7 +122,7 @@ describe('the demo app', () => {
       expect(await websocket.receive()).toEqual({ opcode: OPCODE.text, payload });
     });
 
-    it('answers a ping', async () => {
+    it('responds to a ping', async () => {
       websocket.send(OPCODE.ping, Buffer.from('are you there'));
       expect(await websocket.receive()).toEqual({
         opcode: OPCODE.pong,
@@ -152,17 +152,19 @@ describe('the demo app', () => {
     websocket.close();
     expect(await text(stream)).toContain('id: 1');
     upload.end('the rest');
-    const [answer] = (await once(upload, 'response')) as [IncomingMessage];
-    expect(JSON.parse(await text(answer))).toMatchObject({ bytes: 8 });
+    const [response] = (await once(upload, 'response')) as [IncomingMessage];
+    expect(JSON.parse(await text(response))).toMatchObject({ bytes: 8 });
     expect(await exited).toEqual([0, null]);
   });
 });
 
-it("in a container it answers with that one's address and host name", async () => {
+it("in a container it responds with that one's address and host name", async () => {
   const stage = await Stage.open('demo');
   onTestFinished(() => stage.close());
   const container = await stage.run({ image: 'rollcall/webapp', hostname: 's7', ports: [3000] });
-  const answer = await until('the app to answer', () => request(`http://127.0.0.1:${container.port(3000)}/`));
-  expect(answer.json()).toMatchObject({ ip: container.address, host: 's7' });
-  expect(answer.headers['x-backend-ip']).toBe(container.address);
+  const response = await until('the app to respond', () =>
+    request(`http://127.0.0.1:${container.port(3000)}/`),
+  );
+  expect(response.json()).toMatchObject({ ip: container.address, host: 's7' });
+  expect(response.headers['x-backend-ip']).toBe(container.address);
 });

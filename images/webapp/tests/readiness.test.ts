@@ -1,7 +1,7 @@
 import { AMPLE_TIME, Stage, type TestContainer, until } from '@rollcall/testkit';
 import { afterEach, beforeAll, expect, it } from 'vitest';
 
-/** Answers its check with 503 until /tmp/ready exists. */
+/** Responds to its health check with 503 until /tmp/ready exists. */
 const APP = `
 const { existsSync } = require('node:fs');
 require('node:http').createServer((request, response) => {
@@ -39,7 +39,7 @@ it("runs the user's app in /app, and announces it as ready only while it passes 
   await untilState(node, { problem, roleStatus: { state: 'starting' } });
 });
 
-it('with ROLLCALL_CHECK=tcp an app is ready when it accepts connections; behind a shell, its end is waited for', async () => {
+it('with ROLLCALL_CHECK=tcp an app is ready when it accepts connections; behind a shell, its exit is awaited', async () => {
   const SLOW_TO_END = `${APP}
 process.on('SIGTERM', () => setTimeout(() => { console.log('the end'); process.exit(); }, 100));`;
   const node = await stage.run({

@@ -1,7 +1,7 @@
 import { type ContainerOptions, request, Stage, type TestContainer, until } from '@rollcall/testkit';
 import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 
-/** The handler gets no further than this: an app that runs has not waited for it. */
+/** This role blocks the handler forever, so a running app proves that it did not wait for the handler. */
 const ROLE = `
 import { writeFileSync } from 'node:fs';
 writeFileSync('/tmp/handler-runs', '');
@@ -29,7 +29,7 @@ async function expectToWait(node: TestContainer): Promise<void> {
   expect(await exists(node, '/run/rollcall/scandir/app/data/waits')).toBe(true);
 }
 
-it('an app starts beside the handler where the configuration is valid beyond doubt', async () => {
+it('an app starts alongside the handler where the configuration is valid beyond doubt', async () => {
   const node = await stage.run(
     optionsFor({
       files: { '/etc/rollcall/gossip.key': `${KEY}\n` },
@@ -37,7 +37,7 @@ it('an app starts beside the handler where the configuration is valid beyond dou
       ports: [3000],
     }),
   );
-  await until('the app to answer', () => request(`http://127.0.0.1:${node.port(3000)}/`));
+  await until('the app to respond', () => request(`http://127.0.0.1:${node.port(3000)}/`));
 });
 
 describe('an app waits for the handler to judge', () => {

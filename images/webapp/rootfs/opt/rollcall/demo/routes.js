@@ -5,17 +5,17 @@ import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { countView } from './sessions.js';
 
-const MOST_DELAY_MS = 60_000;
-const MOST_DOWNLOAD_BYTES = 1024 ** 3;
-const MOST_DELAY_BODY_LENGTH = 1024;
+const MAX_DELAY_MS = 60_000;
+const MAX_DOWNLOAD_BYTES = 1024 ** 3;
+const MAX_DELAY_BODY_LENGTH = 1024;
 const EVENT_EVERY_MS = 100;
 
 let delayMs = 0;
 
-/** Something that the client has to change; its message is the answer. */
+/** A client error. Its message is sent in the 400 response. */
 export class BadRequest extends Error {}
 
-/** What the app answers: `METHOD /path` -> how. `stopping` is aborted when the app is to end. */
+/** The request handlers, keyed by `METHOD /path`. `stopping` is aborted when the app shuts down. */
 export const routes = {
   async 'GET /'({ request, response }) {
     const ip = request.socket.localAddress?.replace(/^::ffff:/, '');
@@ -25,14 +25,14 @@ export const routes = {
     sendJson(response, { hello: 'world!', ip, host: hostname(), sessionViews, id });
   },
 
-  /** `{"delay": ms}`: how much later `GET /` is answered from now on. */
+  /** The body `{"delay": ms}` sets the response delay for `GET /`. */
   async 'POST /delay'({ request, response }) {
-    const delay = parseDelay(await readText(request, MOST_DELAY_BODY_LENGTH));
+    const delay = parseDelay(await readText(request, MAX_DELAY_BODY_LENGTH));
     delayMs = delay;
     sendJson(response, { delay });
   },
 
-  /** Answered at once whatever the delay is. */
+  /** Responds immediately, regardless of the delay. */
   'GET /health'({ response }) {
     sendJson(response, { healthy: true });
   },
@@ -48,18 +48,18 @@ export const routes = {
   },
 
   async 'GET /slow'({ query, response }) {
-    const ms = wholeNumber(query, 'ms', MOST_DELAY_MS);
+    const ms = wholeNumber(query, 'ms', MAX_DELAY_MS);
     await sleep(ms);
     sendJson(response, { ms, host: hostname() });
   },
 
   async 'GET /download'({ query, response }) {
-    const bytes = wholeNumber(query, 'bytes', MOST_DOWNLOAD_BYTES);
+    const bytes = wholeNumber(query, 'bytes', MAX_DOWNLOAD_BYTES);
     response.writeHead(200, { 'content-type': 'application/octet-stream', 'content-length': bytes });
     await pipeline(Readable.from(zeros(bytes)), response);
   },
 
-  /** Server-sent events, `count` of them or without end. */
+  /** Streams `count` server-sent events, or an unlimited number without `count`. */
   async 'GET /events'({ query, response, stopping }) {
     const count = query.has('count') ? wholeNumber(query, 'count', Number.MAX_SAFE_INTEGER) : Infinity;
     response.writeHead(200, { 'content-type': 'text/event-stream', 'cache-control': 'no-store' });
@@ -78,14 +78,14 @@ export function sendJson(response, value, status = 200) {
 }
 
 function parseDelay(text) {
-  const allowed = `the body must be {"delay": MS} with a whole number from 0 to ${MOST_DELAY_MS}`;
+  const allowed = `the body must be {"delay": MS} with a whole number from 0 to ${MAX_DELAY_MS}`;
   let delay;
   try {
     ({ delay } = JSON.parse(text));
   } catch {
     throw new BadRequest(allowed);
   }
-  if (!Number.isInteger(delay) || delay < 0 || delay > MOST_DELAY_MS) throw new BadRequest(allowed);
+  if (!Number.isInteger(delay) || delay < 0 || delay > MAX_DELAY_MS) throw new BadRequest(allowed);
   return delay;
 }
 
@@ -97,7 +97,7 @@ function wholeNumber(query, name, most) {
 
 async function readText(request, most) {
   let text = '';
-  // A request that is not read to its end stays open for its answer.
+  // Keep the connection open when the loop exits early, so that the error response can be sent.
   for await (const chunk of request.setEncoding('utf8').iterator({ destroyOnReturn: false })) {
     text += chunk;
     if (text.length > most) throw new BadRequest(`the body must have at most ${most} characters`);

@@ -1,4 +1,4 @@
-// The demo app: what a container of rollcall/webapp runs when ROLLCALL_COMMAND names no other.
+// The demo app, which rollcall/webapp runs unless ROLLCALL_COMMAND is set.
 import { setMaxListeners } from 'node:events';
 import { createServer } from 'node:http';
 import { BadRequest, routes, sendJson } from './routes.js';
@@ -7,7 +7,7 @@ import { closeWebsockets, echoWebsocket } from './websocket.js';
 const PORT = Number(process.env.ROLLCALL_PORT || 3000);
 
 const stopping = new AbortController();
-// Every open stream of events listens to it.
+// Every open event stream adds a listener.
 setMaxListeners(0, stopping.signal);
 
 const server = createServer(async (request, response) => {
@@ -15,15 +15,15 @@ const server = createServer(async (request, response) => {
   response.on('close', () => stopping.signal.aborted && server.closeIdleConnections());
   try {
     const { pathname, searchParams: query } = new URL(`http://app${request.url}`);
-    const answer = routes[`${method} ${pathname}`];
-    if (answer) await answer({ request, response, query, stopping: stopping.signal });
+    const handle = routes[`${method} ${pathname}`];
+    if (handle) await handle({ request, response, query, stopping: stopping.signal });
     else sendJson(response, { error: `no route for ${method} ${pathname}` }, 404);
   } catch (error) {
-    answerError(response, error);
+    sendError(response, error);
   }
 });
 
-// The balancer ends idle connections; one that this end closes could be chosen for a request at that moment.
+// Let the balancer close idle connections. If the app closed one, the balancer might be reusing it at that moment.
 server.keepAliveTimeout = 0;
 server.on('upgrade', echoWebsocket);
 server.on('error', (error) => {
@@ -39,7 +39,7 @@ process.on('SIGTERM', () => {
 });
 process.on('uncaughtException', (error) => console.error('demo app:', error));
 
-function answerError(response, error) {
+function sendError(response, error) {
   if (response.destroyed) return;
   if (response.headersSent) response.destroy();
   else if (error instanceof BadRequest) sendJson(response, { error: error.message }, 400);

@@ -2,20 +2,20 @@ import { randomUUID } from 'node:crypto';
 
 const COOKIE = 'NODESESSID';
 
-/** Sessions live in this process only. The one that was not seen for longest goes when there are too many. */
-const MOST_SESSIONS = 10_000;
+/** Sessions are kept in memory. Beyond this number, the least recently used one is evicted. */
+const MAX_SESSIONS = 10_000;
 
-/** Session id -> how often it was seen; the one seen last at the end. */
+/** The view count for each session ID, least recently used first. */
 const views = new Map();
 
-/** Counts a request for its session, a new one where it brings none that is known here. */
+/** Counts a view for the request's session, and starts a new session if it has no known one. */
 export function countView(request, response) {
   const known = idFrom(request.headers.cookie);
   const id = views.has(known) ? known : randomUUID();
   const count = (views.get(id) ?? 0) + 1;
   views.delete(id);
   views.set(id, count);
-  if (views.size > MOST_SESSIONS) views.delete(views.keys().next().value);
+  if (views.size > MAX_SESSIONS) views.delete(views.keys().next().value);
   if (id !== known) response.setHeader('set-cookie', `${COOKIE}=${id}; Path=/; HttpOnly; SameSite=Lax`);
   return { id, sessionViews: count };
 }

@@ -6,12 +6,12 @@ const HANDSHAKE_GUID = '258EAFA5-E914-47DA-95CA-C5AB0DC85B11';
 const OPCODE = { close: 8, ping: 9, pong: 10 };
 /** RFC 6455, section 7.4.1. */
 const STATUS = { goingAway: 1001, protocolError: 1002, tooBig: 1009 };
-const MOST_BYTES = 1024 * 1024;
-const CLIENT_ENDS_WITHIN_MS = 500;
+const MAX_BYTES = 1024 * 1024;
+const CLOSE_TIMEOUT_MS = 500;
 
 const open = new Set();
 
-/** Echoes what comes over a websocket, frame by frame. The listener of an HTTP server's `upgrade`. */
+/** Handles an HTTP server's `upgrade` event, and echoes every WebSocket frame. */
 export function echoWebsocket(request, socket, head) {
   const key = request.headers['sec-websocket-key'];
   if (request.url !== '/ws' || request.headers.upgrade?.toLowerCase() !== 'websocket' || !key) {
@@ -29,17 +29,17 @@ export function echoWebsocket(request, socket, head) {
   socket.on('error', () => socket.destroy());
   socket.on('end', () => socket.end());
   socket.on('data', (chunk) => {
-    pending = answerFrames(socket, Buffer.concat([pending, chunk]));
+    pending = handleFrames(socket, Buffer.concat([pending, chunk]));
   });
 }
 
-/** Ends every websocket as a server that goes away does. */
+/** Closes every WebSocket with status 1001 (going away). */
 export function closeWebsockets() {
   for (const socket of open) close(socket, STATUS.goingAway);
 }
 
-/** Answers the whole frames; what is left of the bytes is the start of the next. */
-function answerFrames(socket, bytes) {
+/** Handles all complete frames, and returns the remaining bytes. */
+function handleFrames(socket, bytes) {
   let rest = bytes;
   for (let frame = readFrame(rest); frame && socket.writable; frame = readFrame(rest)) {
     if (frame.problem) {
@@ -47,18 +47,18 @@ function answerFrames(socket, bytes) {
       return Buffer.alloc(0);
     }
     rest = rest.subarray(frame.size);
-    answer(socket, frame);
+    handleFrame(socket, frame);
   }
   return rest;
 }
 
-function answer(socket, { opcode, final, payload }) {
+function handleFrame(socket, { opcode, final, payload }) {
   if (opcode === OPCODE.close) end(socket, payload);
   else if (opcode === OPCODE.ping) send(socket, encodeFrame(OPCODE.pong, true, payload));
   else if (opcode !== OPCODE.pong) send(socket, encodeFrame(opcode, final, payload));
 }
 
-/** Reads no more from a client that does not read. */
+/** Applies backpressure: reading pauses while the client is not reading. */
 function send(socket, frame) {
   if (socket.write(frame)) return;
   socket.pause();
@@ -71,13 +71,13 @@ function close(socket, status) {
   end(socket, payload);
 }
 
-/** The client ends its side as well; one that does not is not waited for. */
+/** Sends a close frame, and destroys the socket if the client does not close its side in time. */
 function end(socket, payload) {
   socket.end(encodeFrame(OPCODE.close, true, payload));
-  setTimeout(() => socket.destroy(), CLIENT_ENDS_WITHIN_MS).unref();
+  setTimeout(() => socket.destroy(), CLOSE_TIMEOUT_MS).unref();
 }
 
-/** RFC 6455, section 5.2; undefined when the frame has not come whole yet. */
+/** Parses a frame (RFC 6455, section 5.2). Returns undefined if it is incomplete. */
 function readFrame(bytes) {
   if (bytes.length < 2) return undefined;
   const short = bytes[1] & 0x7f;
@@ -85,9 +85,9 @@ function readFrame(bytes) {
   const start = 2 + lengthBytes + 4;
   if (bytes.length < start) return undefined;
   const length = lengthBytes === 0 ? short : Number(BigInt(`0x${bytes.toString('hex', 2, 2 + lengthBytes)}`));
-  // A client masks what it sends.
+  // Clients must mask their frames.
   if ((bytes[1] & 0x80) === 0) return { problem: STATUS.protocolError };
-  if (length > MOST_BYTES) return { problem: STATUS.tooBig };
+  if (length > MAX_BYTES) return { problem: STATUS.tooBig };
   if (bytes.length < start + length) return undefined;
   const mask = bytes.subarray(start - 4, start);
   const payload = Buffer.from(bytes.subarray(start, start + length)).map((byte, at) => byte ^ mask[at % 4]);
