@@ -28,7 +28,7 @@ let node: TestContainer;
 beforeAll(async () => {
   stage = await Stage.open('pages');
   node = await stage.run({ image: await buildExample(stage, 'static'), ports: [8080], files: PAGES });
-  await until('an answer', () => get('/'));
+  await until('a response', () => get('/'));
 });
 beforeEach(({ onTestFailed }) => {
   onTestFailed(async () => console.log(await node.logs()));
@@ -48,7 +48,7 @@ async function statusOf(container: TestContainer): Promise<Status> {
   return JSON.parse((await container.readFile('/run/rollcall/status.json')) ?? '{}');
 }
 
-/** Sends a path unchanged, which URL would normalize. @returns the whole answer */
+/** Sends a path unchanged, which URL would normalize. @returns the whole response */
 async function raw(path: string): Promise<string> {
   const socket = connect(node.port(8080), '127.0.0.1');
   socket.write(`GET ${path} HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n`);
@@ -81,13 +81,13 @@ it.each([
   ['/listed/../../../etc/passwd', 404],
   ['/%2e%2e/%2e%2e/etc/passwd', 404],
   ['/..%2f..%2fetc%2fpasswd', 404],
-])('%s is answered with %i', async (path, status) => {
-  const answer = await raw(path);
-  expect(answer).toMatch(new RegExp(`^HTTP/1.1 ${status} `));
-  expect(answer).not.toMatch(/root:|a secret|a\.txt/);
+])('%s gets %i', async (path, status) => {
+  const response = await raw(path);
+  expect(response).toMatch(new RegExp(`^HTTP/1.1 ${status} `));
+  expect(response).not.toMatch(/root:|a secret|a\.txt/);
 });
 
-it('answers a range with that part, and a known ETag with 304', async () => {
+it('responds to a range with that part, and a known ETag with 304', async () => {
   const part = await get('/notes', { headers: { range: 'bytes=2-4' } });
   expect([part.status, part.text()]).toEqual([206, '234']);
   const { etag = '' } = part.headers;
@@ -95,22 +95,22 @@ it('answers a range with that part, and a known ETag with 304', async () => {
   expect([status, body.length]).toEqual([304, 0]);
 });
 
-it('refuses uploads', async () => {
+it('rejects uploads', async () => {
   expect((await get('/', { method: 'POST', body: Buffer.alloc(100_000) })).status).toBe(413);
   expect((await get('/', { method: 'PUT', body: 'other' })).status).toBeGreaterThanOrEqual(400);
   expect((await get('/')).text()).toContain('<h1>Hello from Rollcall</h1>');
 });
 
 it('serves changes in the directory', async () => {
-  const untilAnswered = (path: string, expected: string | number) =>
+  const untilServed = (path: string, expected: string | number) =>
     until(`${path} to be ${expected}`, () => get(path), {
-      accept: (answer) => [answer.status, answer.text()].includes(expected),
+      accept: (response) => [response.status, response.text()].includes(expected),
     });
   await node.writeFiles({ '/srv/www/index.html': '<p>second, and longer</p>', '/srv/www/new.txt': 'new' });
-  await untilAnswered('/', '<p>second, and longer</p>');
-  await untilAnswered('/new.txt', 'new');
+  await untilServed('/', '<p>second, and longer</p>');
+  await untilServed('/new.txt', 'new');
   await node.exec(['rm', '/srv/www/new.txt'], { user: '0' });
-  await untilAnswered('/new.txt', 404);
+  await untilServed('/new.txt', 404);
 });
 
 it('is not ready without a page at /, and reports the reason', async () => {
