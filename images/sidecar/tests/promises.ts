@@ -2,8 +2,8 @@ import type { Promises } from '../../base/tests/promised.ts';
 
 export default {
   atMostMb: 220,
-  // Without an app beside it, the check uses the port of its own agent.
+  // There is no app alongside this sidecar, so it checks the port of its own Serf agent.
   env: { ROLLCALL_PORT: '7946' },
-  // One check may time out on a busy machine. A second one in a row is logged as an error.
+  // One check may time out on a busy machine. A second one in a row logs a different warning.
   expectedWarnings: /the app failed a health check/,
 } satisfies Promises;

@@ -21,11 +21,11 @@ describe('a sidecar', () => {
       env: { ...AMPLE_TIME, ROLLCALL_GOSSIP_KEY: cluster.gossipKey, ...env },
     });
 
-  /** A request whose answer takes some seconds; undefined when the app did not answer it with 200. */
-  async function slowAnswer(): Promise<IncomingMessage | undefined> {
-    const [answer] = (await once(get(`${ha.url}/slow`, { agent: false }), 'response')) as [IncomingMessage];
-    if (answer.statusCode === 200) return answer;
-    answer.resume();
+  /** Starts a request whose response takes several seconds. Returns undefined unless the status is 200. */
+  async function slowResponse(): Promise<IncomingMessage | undefined> {
+    const [response] = (await once(get(`${ha.url}/slow`, { agent: false }), 'response')) as [IncomingMessage];
+    if (response.statusCode === 200) return response;
+    response.resume();
     return undefined;
   }
 
@@ -54,10 +54,10 @@ describe('a sidecar', () => {
   it('brings an unmodified app into rotation', async () => {
     sidecar = await start({ ROLLCALL_NODE: 'shop', ROLLCALL_PORT: '80', ROLLCALL_CHECK: '/' });
     await untilServing('s1', 'shop');
-    await until('an answer of the app', async () => (await ha.get()).text() === 'shop');
+    await until('a response from the app', async () => (await ha.get()).text() === 'shop');
   });
 
-  it('takes the app out of rotation while it does not answer', async () => {
+  it('takes the app out of rotation while it does not respond', async () => {
     await app.pause();
     await untilServing('s1');
     await app.unpause();
@@ -70,7 +70,7 @@ describe('a sidecar', () => {
     expect(await other.logs()).toContain('choose another with ROLLCALL_GOSSIP_PORT');
   });
 
-  it('can run beside another one for a second port of the app', async () => {
+  it('can run alongside another one for a second port of the app', async () => {
     const other = await start({
       ROLLCALL_NODE: 'admin',
       ROLLCALL_PORT: '81',
@@ -83,7 +83,7 @@ describe('a sidecar', () => {
   });
 
   it('drains when it is stopped, and no request is lost', async () => {
-    const slow = text(await until('a slow answer of the app', slowAnswer)).catch(String);
+    const slow = text(await until('a slow response from the app', slowResponse)).catch(String);
     const outcomes: string[] = [];
     let isOver = false;
     const load = (async () => {
@@ -107,7 +107,7 @@ describe('a sidecar', () => {
     await untilServing('s1');
   });
 
-  it("exits when the app's container ends, logs the reason, and can be restarted after it", async () => {
+  it("exits when the app's container stops, logs the reason, and can be restarted after it", async () => {
     // Without a network, its drain lasts until the timeout.
     sidecar = await start({ ROLLCALL_NODE: 'shop', ROLLCALL_PORT: '80', ROLLCALL_DRAIN_SECONDS: '2' });
     await untilServing('s1', 'shop');
