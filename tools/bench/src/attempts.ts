@@ -1,6 +1,6 @@
-/** Measures one thing after the other; one that fails does not keep the others from it. */
+/** Runs measurements and records their failures, so that one failure does not abort the rest. */
 export class Attempts {
-  /** What could not be measured, each with the reason. */
+  /** The failed measurements, each with its reason. */
   readonly missing: string[] = [];
   readonly #log: (line: string) => void;
 
@@ -8,7 +8,7 @@ export class Attempts {
     this.#log = log;
   }
 
-  /** @returns undefined where it failed */
+  /** @returns undefined if the measurement failed */
   async measure<T>(what: string, run: () => Promise<T>): Promise<T | undefined> {
     this.#log(what);
     try {

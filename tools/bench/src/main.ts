@@ -47,7 +47,7 @@ const attempts = new Attempts(log);
 for (const part of chosen) {
   await attempts.measure(part.name, async () => {
     const findings = await part.run({ quick: given.quick, log: (line) => log(`  ${line}`) });
-    // The last results stay where nothing was found.
+    // Keep the previous results if this run produced none.
     if (findings.tables.some(({ rows }) => rows.length > 0)) await keep(part, findings);
     if (findings.missing?.length) throw new Error(`could not measure ${findings.missing.join('; ')}`);
   });
@@ -75,7 +75,7 @@ async function describeMachine(): Promise<Result['machine']> {
   return { cores: cpus().length, memoryGiB, kernel: release(), node: process.versions.node, engine: Version };
 }
 
-/** The last results of all parts, in the parts' order. */
+/** Reads the latest results of all parts, in page order. */
 async function readResults(): Promise<Result[]> {
   const there = await readdir(results);
   const files = names.map((name) => `${name}.json`).filter((name) => there.includes(name));

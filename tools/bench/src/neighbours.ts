@@ -4,11 +4,11 @@ const LIMIT = 'net.ipv4.neigh.default.gc_thresh3';
 const FILE = `/proc/sys/${LIMIT.replaceAll('.', '/')}`;
 
 /**
- * Linux keeps one table of neighbours for all containers of a machine, with 1,024 entries by default, and refuses
- * connections to further ones. Nodes that gossip come to know each other, so `n` of them need about `n * n` entries.
- *
- * @returns sets the limit back; where it is not Linux that runs the containers itself, it is left alone
- * @throws Error when the table is too small and this process may not enlarge it
+ * Enlarges the ARP table if necessary. Linux shares one table among all containers, with 1,024 entries by
+ * default, and connections fail when it is full. Gossiping nodes all contact each other, so `n` nodes need
+ * about `n * n` entries. This does nothing on a machine without that kernel setting.
+ * @returns a function that restores the limit
+ * @throws Error if the table is too small and this process cannot enlarge it
  */
 export async function allowNeighbours(nodes: number): Promise<() => Promise<void>> {
   const before = await readFile(FILE, 'utf8').catch(() => undefined);

@@ -10,7 +10,7 @@ medians unless they are marked p99 (99th percentile).
 
 type Description = Omit<Part, 'run'>;
 
-/** The page that shows all results, in the order given. Pure. */
+/** Renders the results as Markdown, in the given order. */
 export function page(results: readonly Result[], parts: readonly Description[]): string {
   const goals = results.flatMap((result) => result.goals);
   const [usual] = results.map(circumstances);

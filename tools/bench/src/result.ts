@@ -1,21 +1,21 @@
 import type { Plot, Table } from '@rollcall/churn';
 
-/** What one part of the benchmarks found. */
+/** The results of one benchmark part. */
 export interface Findings {
   readonly tables: readonly (Table & { readonly title: string })[];
-  /** Each with its file's name, without `.svg`. */
+  /** `name` is the plot's file name without `.svg`. */
   readonly plots: readonly (Plot & { readonly name: string })[];
   readonly goals: readonly Goal[];
-  /** What could not be measured, each with the reason; the rest stands. */
+  /** The failed measurements, each with its reason. The other results remain valid. */
   readonly missing?: readonly string[];
 }
 
-/** Findings with where and when they were found: what is kept as JSON. */
+/** The findings together with their date and machine, as stored in JSON. */
 export interface Result extends Findings {
   readonly part: string;
   /** ISO 8601. */
   readonly at: string;
-  /** What made it. */
+  /** The command that produced the result. */
   readonly command: string;
   readonly machine: {
     readonly cores: number;
@@ -26,29 +26,29 @@ export interface Result extends Findings {
   };
 }
 
-/** What was aimed at, and what came of it. */
+/** A performance target and the measured value. */
 export interface Goal {
   readonly what: string;
   readonly goal: string;
   readonly measured: string;
   readonly isMet: boolean;
-  /** Why it is missed, as far as it is known. */
+  /** The known cause of a missed goal. */
   readonly reason?: string;
 }
 
-/** @param ifMissed what keeps it from being met, as far as it is known */
+/** @param ifMissed the known cause to report if the goal is missed */
 export function goalWithReason(goal: Omit<Goal, 'reason'>, ifMissed: string): Goal {
   return goal.isMet ? goal : { ...goal, reason: ifMissed };
 }
 
 export interface PartOptions {
-  /** Small numbers, to see that all of it runs: figures that mean nothing. */
+  /** Run a small smoke test, whose figures are not meaningful. */
   readonly quick: boolean;
-  /** Progress, for whoever watches. */
+  /** Reports progress. */
   readonly log: (line: string) => void;
 }
 
-/** A part of the benchmarks; each can be run by itself. */
+/** A benchmark that can run independently of the others. */
 export interface Part {
   readonly name: string;
   readonly about: string;

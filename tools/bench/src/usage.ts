@@ -1,14 +1,13 @@
 import type { Stage, TestContainer } from '@rollcall/testkit';
 
-/** Bytes. */
 export const MIB = 1_048_576;
 
-/** What a container uses while something goes on. */
+/** A container's resource usage during an operation. */
 export interface Usage {
   readonly cpuMs: number;
-  /** Of one core. */
+  /** The CPU usage as a fraction of one core. */
   readonly cpuShare: number;
-  /** At the end, without the file cache that could be dropped, as `docker stats` shows it. */
+  /** The memory usage at the end, excluding reclaimable file cache, as in `docker stats`. */
   readonly memoryBytes: number;
 }
 

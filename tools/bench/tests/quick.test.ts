@@ -1,8 +1,8 @@
 import { parts } from '@rollcall/bench';
 import { expect, it } from 'vitest';
 
-// `build` repeats what each run of these tests began with, a build from nothing. `cli` waits for real deploys, which
-// CI has no time for.
+// `build` would repeat the clean build that precedes these tests. `cli` waits for real deploys, which is too
+// slow for CI.
 const tested = parts.filter(({ name }) => name !== 'build' && name !== 'cli');
 
 it.each(tested)('$name runs to its end and has found something', async (part) => {

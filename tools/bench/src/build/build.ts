@@ -12,9 +12,9 @@ const MB = 1_000_000;
 
 interface Edit {
   readonly name: string;
-  /** undefined: nothing is changed. */
+  /** Applies the edit. Omitted for a rebuild without changes. */
   readonly make?: (copy: WorkspaceCopy) => Promise<void>;
-  /** Packages for the flat Dockerfiles, as everything else that is edited comes from our images. */
+  /** Packages to add to the flat Dockerfiles. All other edits reach them through Rollcall's images. */
   readonly adds?: readonly string[];
 }
 
@@ -35,10 +35,10 @@ const FULL: Edit[] = [
 ];
 const QUICK: Edit[] = [HANDLER];
 
-/** One way of building, at one step. */
+/** The result of one build strategy after one edit. */
 interface Built {
   readonly seconds: number;
-  /** What a registry gets and every host pulls, before compression. */
+  /** The uncompressed size of the new layers, which every host must pull. */
   readonly newBytes: number;
   readonly snapshot: Snapshot;
 }
@@ -49,7 +49,7 @@ interface Step {
   readonly flat: Built;
 }
 
-/** What it takes to build all images, and to build them again. */
+/** Measures the cost of building and rebuilding all images. */
 export const build: Part = {
   name: 'build',
   about:
@@ -80,7 +80,7 @@ export const build: Part = {
           await copy.build();
           return [...copy.images.values()];
         });
-        // In the quick form nothing is installed that takes long.
+        // Quick mode skips the slow package installations.
         const packages = quick ? [PACKAGE] : [...(await packagesOfOs()), ...adds];
         const flat = await measure('flat', () => buildFlat(stage, copy, packages, quick ? '' : stage.id));
         steps.push({ name, family, flat });

@@ -2,17 +2,17 @@ import { type Engine, findImage } from '@rollcall/engine';
 import { bytesOf } from '@rollcall/lab';
 import type { Stage } from '@rollcall/testkit';
 
-/** Some images as they were at one moment, under tags of their own, so that a later build does not remove them. */
+/** A set of images, pinned with extra tags so that a later build does not remove them. */
 export interface Snapshot {
   readonly tags: readonly string[];
   readonly ids: readonly string[];
-  /** Of all layers, each counted once. */
+  /** The total size, counting each shared layer once. */
   readonly bytes: number;
-  /** Of all images, each with all its layers. */
+  /** The sum of the image sizes in bytes, counting shared layers for each image. */
   readonly sum: number;
 }
 
-/** @param name unique in the stage */
+/** @param name must be unique within the stage */
 export async function snapshot(
   engine: Engine,
   stage: Stage,
@@ -34,7 +34,7 @@ export async function snapshot(
   return { tags, ids, sum, bytes: await bytesOf(engine.docker, tags) };
 }
 
-/** Bytes of the layers that the second has and the first has not, before compression. */
+/** Returns the uncompressed size of the layers that are in `after` but not in `before`. */
 export async function newBytes(engine: Engine, before: Snapshot, after: Snapshot): Promise<number> {
   if (after.ids.every((id) => before.ids.includes(id))) return 0;
   return (await bytesOf(engine.docker, [...before.tags, ...after.tags])) - before.bytes;

@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { WORKSPACE } from '@rollcall/lab';
 import type { Stage } from '@rollcall/testkit';
 
-/** What it takes to build the images. */
+/** The projects that are required to build the images. */
 const PROJECTS = ['packages', 'images', 'tools/workspace', 'tools/engine', 'tools/image-builder'];
 const FILES = [
   'package.json',
@@ -15,20 +15,20 @@ const FILES = [
   'tsconfig.base.json',
   '.local.env',
 ];
-/** Made by builds and tests, or by npm. */
+/** Builds, tests and npm generate these directories. */
 const NOT_COPIED = ['dist', 'node_modules'];
 const BUILD_LIMIT_MS = 1_200_000;
 
 export interface CopyOptions {
-  /** As `DOCKER_HOST`. */
+  /** The value for `DOCKER_HOST`. */
   readonly host: string;
-  /** Whether what Dockerfiles run is to differ from all that the engine remembers. */
+  /** Whether to invalidate the engine's build cache for every RUN instruction. */
   readonly cold: boolean;
 }
 
 /**
- * A copy of the workspace that nothing has been built in. Its images have names of their own, so that building them leaves
- * the real ones alone, and go with the stage.
+ * An unbuilt copy of the workspace. Its images have unique names, so that builds do not affect the real
+ * images, and they are removed with the stage.
  */
 export class WorkspaceCopy {
   /** Tags of all images, by their names in the workspace, such as `base`. */
@@ -57,9 +57,9 @@ export class WorkspaceCopy {
     for (const tag of this.images.values()) stage.ownImage(tag);
   }
 
-  /** Has all images as the files are now, as anyone would: by Nx. @throws Error with what it printed */
+  /** Builds all images with Nx, as a developer would. @throws Error with the build output */
   async build(): Promise<void> {
-    // A run of Nx around this one must not be taken for this one's.
+    // Drop the variables of a parent Nx process, which the nested one would mistake for its own.
     const own = Object.entries(process.env).filter(([name]) => !/^(NX_|npm_|FORCE_COLOR)/.test(name));
     await promisify(execFile)(
       join(this.#directory, 'node_modules/.bin/nx'),
@@ -77,7 +77,7 @@ export class WorkspaceCopy {
     });
   }
 
-  /** Changes what is in a package's bundle. */
+  /** Edits a package so that its bundle changes. */
   async editPackage(name: string): Promise<void> {
     await appendFile(
       join(this.#directory, 'packages', name, 'src/index.ts'),
@@ -85,7 +85,7 @@ export class WorkspaceCopy {
     );
   }
 
-  /** Has the base image run a command before anything else. */
+  /** Inserts a RUN instruction at the start of the base image's final stage. */
   async runInBase(command: string): Promise<void> {
     const path = join(this.#directory, 'images', `${this.#stage.id}-base`, 'Dockerfile');
     const text = await readFile(path, 'utf8');
@@ -96,7 +96,7 @@ export class WorkspaceCopy {
     );
   }
 
-  /** Every image gets a name of its own: as a package, as a directory and in Dockerfiles. */
+  /** Gives every image a unique name in package manifests, directory names and Dockerfiles. */
   async #rename(cold: boolean): Promise<void> {
     const { id, labels } = this.#stage;
     const any = [...this.images.keys()].join('|');
@@ -127,7 +127,7 @@ export class WorkspaceCopy {
     }
   }
 
-  /** What npm has installed in the workspace, with the copy's own projects in place of the workspace's. */
+  /** Links the workspace's node_modules into the copy, but points `@rollcall/*` at the copied projects. */
   async #install(): Promise<void> {
     const modules = join(this.#directory, 'node_modules');
     await mkdir(join(modules, '@rollcall'), { recursive: true });

@@ -7,7 +7,7 @@ import { type ChangeReport, type DriverOptions, type DriverReport, drive, type S
 const FULL: DriverOptions = { sizes: [10, 100, 1_000, 10_000], rounds: 20, burst: 1_000 };
 const QUICK: DriverOptions = { sizes: [2], rounds: 1, burst: 2 };
 
-/** What one change of the members costs a balancer, by the number of its servers. */
+/** Measures the cost of one membership change for a balancer, by number of servers. */
 export const change: Part = {
   name: 'change',
   about:
@@ -81,7 +81,7 @@ function findings({ sizes, burst }: DriverReport): Findings {
   };
 }
 
-/** Servers -> ms. */
+/** Maps the number of servers to the target join time in ms. */
 const JOIN_GOALS = new Map([
   [1_000, 5],
   [10_000, 20],

@@ -1,12 +1,12 @@
 import { programCode } from '@rollcall/churn';
 import type { Stage, TestContainer } from '@rollcall/testkit';
 
-/** What the driver in the container prints to standard output, as JSON. All times in ms. */
+/** The JSON report that the driver prints to stdout. Durations are in ms. */
 export interface DriverReport {
   readonly sizes: readonly SizeReport[];
   readonly burst: {
     readonly joins: number;
-    /** From the new view to the last of the servers being there. */
+    /** The time from the new view until HAProxy has the last server. */
     readonly ms: number;
     readonly reloads: number;
   };
@@ -15,7 +15,7 @@ export interface DriverReport {
 export interface SizeReport {
   readonly servers: number;
   readonly changes: readonly ChangeReport[];
-  /** Making the text of haproxy.cfg, without HAProxy's own check of it. */
+  /** The time to render haproxy.cfg, excluding validation by HAProxy. */
   readonly renderMs: readonly number[];
   /** Resident memory of the process that hosts the role, in bytes. */
   readonly handlerBytes: number;
@@ -25,27 +25,25 @@ export interface SizeReport {
 
 export interface ChangeReport {
   readonly what: 'join' | 'drain' | 'leave';
-  /** When the view was new, in µs of the monotonic clock, which V8's profiles use, too. */
+  /** When the view changed, in µs on the monotonic clock that V8's profiles also use. */
   readonly fromUs: number;
-  /** From the new view to HAProxy having applied it. */
+  /** The time from the new view until HAProxy has applied it. */
   readonly ms: number;
-  /** Processor time of the handler's process meanwhile. */
+  /** The CPU time of the handler process during the change. */
   readonly cpuMs: number;
 }
 
-/** What the driver is to do. */
 export interface DriverOptions {
   readonly sizes: readonly number[];
-  /** Changes of each kind at each size. */
+  /** The number of changes of each kind at each size. */
   readonly rounds: number;
   readonly burst: number;
 }
 
 /**
- * Runs the driver in a container to its end.
- *
- * @param nodeFlags for the driver's process
- * @returns what it reports, and the container, which has ended
+ * Runs the driver in a container until it exits.
+ * @param nodeFlags Node.js flags for the driver process
+ * @returns the report and the exited container
  */
 export async function drive(
   stage: Stage,
@@ -54,7 +52,7 @@ export async function drive(
 ): Promise<{ report: DriverReport; container: TestContainer }> {
   const container = await stage.run({
     image: 'rollcall/haproxy',
-    // Over the image's own directories, so that everything is written where the balancer writes it.
+    // Run as root in the image's own directories, so that files are written where the balancer writes them.
     user: '0',
     cmd: ['node', ...nodeFlags, '/bench/driver.mjs', JSON.stringify(options)],
     files: { '/bench/driver.mjs': await programCode('@rollcall/bench/change-driver') },

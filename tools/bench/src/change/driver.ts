@@ -1,6 +1,6 @@
 /**
- * Runs in a container of rollcall/haproxy in place of its services: the balancer's role as it is in the image with a real
- * HAProxy, but with members that are made up here, not Serf's.
+ * Runs in a rollcall/haproxy container instead of its s6 services. It drives the image's balancer role and a
+ * real HAProxy with simulated members instead of Serf.
  */
 import { type ChildProcess, type StdioOptions, spawn } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -16,7 +16,7 @@ const MASTER_SOCKET = '/run/rollcall/haproxy-master.sock';
 /** Standard output is reserved for the report, which a log line of HAProxy could otherwise follow or interrupt. */
 const TO_STDERR: StdioOptions = ['ignore', process.stderr, process.stderr];
 const READ_EVERY_MS = 50;
-/** For ten thousand servers that come at once on a busy machine. */
+/** Long enough for 10,000 servers to join at once on a busy machine. */
 const LIMIT_MS = 300_000;
 /**
  * Accepts connections on every address of 127.0.0.0/8, so that the checks of all servers pass. It waits for the client to
@@ -36,7 +36,7 @@ interface RunningBalancer {
   status(): BalancerStatus;
 }
 
-/** A step as the role logs it once HAProxy has taken it. */
+/** The log entry that the role writes after HAProxy has applied a step. */
 interface Applied {
   readonly step?: {
     readonly do: string;
@@ -47,7 +47,7 @@ interface Applied {
 
 const options: DriverOptions = JSON.parse(process.argv[2] ?? '{}');
 const balancer: typeof import('@rollcall/haproxy-handler') = await import(ROLE);
-/** The same objects each time, as in a real view: the role compares by them. */
+/** Members are reused between views, as in production, because the role compares them by identity. */
 const known: Member[] = [];
 let view: View = { members: [] };
 let haproxy: ChildProcess | undefined;
@@ -58,7 +58,7 @@ mkdirSync('/run/rollcall', { recursive: true });
 writeFileSync('/run/sink.cfg', SINK);
 const sink = spawn('/usr/sbin/haproxy', ['-f', '/run/sink.cfg'], { stdio: TO_STDERR });
 const role = (await balancer.default.start(context() as never)) as RunningBalancer;
-// With a HAProxy that has no servers yet: all that come, come by its runtime API.
+// Start HAProxy without servers, so that all of them are added through the runtime API.
 await untilHolds('HAProxy to be running and healthy', () => isWell);
 
 const sizes: SizeReport[] = [];
@@ -94,14 +94,14 @@ async function measureBurst(): Promise<DriverReport['burst']> {
   await untilWritten();
   const reloads = role.status().reloads.count;
   const { ms } = await follow(members(10 + options.burst));
-  // Made when an update of the file has ended, and with it a reload.
+  // The role recreates this marker after a configuration update, including any reload.
   rmSync(UP_TO_DATE_MARK, { force: true });
   await untilHolds('the end of an update', () => existsSync(UP_TO_DATE_MARK));
   await untilWritten();
   return { joins: options.burst, ms, reloads: role.status().reloads.count - reloads };
 }
 
-/** Gives the role these members, all others having left, and waits until HAProxy has followed. */
+/** Passes these members to the role, marks all others as left, and waits until HAProxy has applied the change. */
 async function follow(next: readonly Member[]): Promise<Omit<ChangeReport, 'what'>> {
   await untilWritten();
   const before = new Map(
@@ -139,7 +139,7 @@ async function follow(next: readonly Member[]): Promise<Omit<ChangeReport, 'what
   return { fromUs, ms, cpuMs: (user + system) / 1_000 };
 }
 
-/** The file follows HAProxy, and the next change waits for it. */
+/** Waits for haproxy.cfg, which is written after HAProxy is updated and would delay the next change. */
 async function untilWritten(): Promise<void> {
   const alive = view.members.filter(({ status }) => status === 'alive');
   const draining = alive.filter(
@@ -178,7 +178,7 @@ function member(index: number, state: BackendState = 'ready', boot = 'b1'): Memb
   };
 }
 
-/** What the host gives a role, as far as this role uses it. */
+/** A stub of the role context, limited to what the balancer role uses. */
 function context(): unknown {
   const onDebug = ({ step }: Applied) => {
     if (step) onApplied(`${step.do} ${step.name ?? step.server?.name}`);
@@ -226,7 +226,7 @@ function pidsOfHaproxy(): number[] {
     try {
       return readFileSync(`/proc/${pid}/comm`, 'utf8').trim();
     } catch {
-      // It has ended meanwhile.
+      // The process has exited since /proc was listed.
       return undefined;
     }
   };

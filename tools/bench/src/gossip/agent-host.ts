@@ -1,30 +1,30 @@
 import { programCode } from '@rollcall/churn';
 import { type Cluster, type TestContainer, until } from '@rollcall/testkit';
 
-/** What the program in an agent host's container is given as its argument, JSON. */
+/** The JSON argument of the program in an agent host's container. */
 export interface AgentHostOptions {
   /** Names of the agents: each is one node of the cluster. */
   readonly agents: readonly string[];
   readonly gossipKey: string;
-  /** A name that the balancer answers to. */
+  /** The balancer's host name. */
   readonly seed: string;
-  /** Where the program is asked. */
+  /** The port of the program's HTTP control API. */
   readonly port: number;
 }
 
-/** What that program is asked, as the JSON body of a POST. */
+/** A command for that program, sent as the JSON body of a POST. */
 export type AgentRequest =
-  /** Starts these agents, all at once; one that is about to end is waited for. */
+  /** Starts these agents concurrently, after waiting for any that are still exiting. */
   | { readonly do: 'start'; readonly agents: readonly string[] }
-  /** Has an agent leave, as it does when its node is stopped. */
+  /** Makes an agent leave gracefully, as it does when its node is stopped. */
   | { readonly do: 'leave'; readonly agent: string }
-  /** Asks all agents that run for their members. */
+  /** Counts the live members that each running agent sees. */
   | { readonly do: 'count' };
 
 export interface AgentAnswer {
-  /** When it was done, in ms since the epoch. */
+  /** When the command was executed, in ms since the epoch. */
   readonly at: number;
-  /** To `count`: the members that are alive for the agent that has the fewest. */
+  /** For `count`, the lowest number of live members that any agent sees. */
   readonly alive?: number;
 }
 
@@ -40,7 +40,7 @@ export class AgentHost {
     this.#container = container;
   }
 
-  /** A container whose agents do not run yet. @param seed a name that the balancer answers to */
+  /** Starts the container, but not its agents. @param seed the balancer's host name */
   static async open(
     { stage, network, gossipKey }: Cluster,
     agents: readonly string[],
@@ -58,7 +58,7 @@ export class AgentHost {
     return host;
   }
 
-  /** @throws Error with the host's reason, or its log where it has ended */
+  /** @throws Error with the host's error message, or with its log if it does not respond */
   async ask(request: AgentRequest): Promise<AgentAnswer> {
     const url = `http://${this.#container.address}:${PORT}/`;
     const response = await fetch(url, { method: 'POST', body: JSON.stringify(request) }).catch(

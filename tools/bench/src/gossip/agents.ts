@@ -1,6 +1,6 @@
 /**
- * Runs in a container of its own: many real Serf agents, each as a node of the cluster with a server to offer, that start
- * and leave as they are asked by HTTP. An agent that ends without having been asked to ends the container.
+ * Runs many real Serf agents in one container, each acting as a backend node. HTTP requests make them start
+ * and leave. If an agent exits unexpectedly, the container exits too.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -22,36 +22,39 @@ const GOSSIP_PORTS = 10_000;
 const RPC_PORTS = 20_000;
 const APP_PORTS = 30_000;
 const RPC_AUTH = 'bench';
-/** Much as a node's handler does: an agent that joins only once may stay `leaving` for one that came at the same time. */
+/**
+ * Agents rejoin after this delay, much as a node's handler does. An agent that joins only once may remain
+ * `leaving` in the view of one that joined at the same time.
+ */
 const JOIN_AGAIN_MS = 2_000;
 
 interface Agent {
   readonly process: ChildProcess;
-  readonly ended: Promise<unknown>;
+  readonly exited: Promise<unknown>;
   isLeaving: boolean;
 }
 
 const { agents, gossipKey, seed, port }: AgentHostOptions = JSON.parse(process.argv[2] ?? '{}');
-/** With its port: an agent takes its own for the others' where none is named. */
+/** The port is explicit, because an agent would otherwise assume that the seed uses the same port as itself. */
 const SEED = `${seed}:${DEFAULT_GOSSIP_PORT}`;
 const running = new Map<string, Agent>();
 
 for (const index of agents.keys()) {
-  // What the balancer's checks reach.
+  // This listener accepts the balancer's health checks.
   createTcpServer((socket) => socket.on('error', () => {}).destroy()).listen(APP_PORTS + index);
 }
 createServer(async (request, response) => {
   try {
-    response.end(JSON.stringify(await answer((await json(request)) as AgentRequest)));
+    response.end(JSON.stringify(await handle((await json(request)) as AgentRequest)));
   } catch (error) {
     response.writeHead(500).end(String(error));
   }
 }).listen(port);
 
-async function answer(request: AgentRequest): Promise<AgentAnswer> {
+async function handle(request: AgentRequest): Promise<AgentAnswer> {
   switch (request.do) {
     case 'start': {
-      await Promise.all(request.agents.map((name) => running.get(name)?.ended));
+      await Promise.all(request.agents.map((name) => running.get(name)?.exited));
       const at = Date.now();
       for (const name of request.agents) start(name);
       return { at };
@@ -99,10 +102,10 @@ function start(name: string): void {
   const child = spawn('/usr/bin/serf', ['agent', '-config-file', file], {
     stdio: ['ignore', 'ignore', 'inherit'],
   });
-  const agent: Agent = { process: child, ended: once(child, 'exit'), isLeaving: false };
+  const agent: Agent = { process: child, exited: once(child, 'exit'), isLeaving: false };
   running.set(name, agent);
-  setTimeout(() => void ask(name, (client) => client.join([SEED])), JOIN_AGAIN_MS);
-  void agent.ended.then(() => {
+  setTimeout(() => void callAgent(name, (client) => client.join([SEED])), JOIN_AGAIN_MS);
+  void agent.exited.then(() => {
     running.delete(name);
     if (agent.isLeaving) return;
     console.error(`the agent ${name} exited with ${child.exitCode ?? child.signalCode}`);
@@ -111,19 +114,19 @@ function start(name: string): void {
 }
 
 async function aliveFor(agent: string): Promise<number> {
-  const members = (await ask(agent, (client) => client.members())) ?? [];
+  const members = (await callAgent(agent, (client) => client.members())) ?? [];
   return members.filter(({ Status }) => Status === 'alive').length;
 }
 
-/** @returns undefined where the agent does not answer yet, or not any more */
-async function ask<T>(agent: string, question: (client: SerfClient) => Promise<T>): Promise<T | undefined> {
+/** @returns undefined if the agent is not responding, such as while it starts or exits */
+async function callAgent<T>(agent: string, call: (client: SerfClient) => Promise<T>): Promise<T | undefined> {
   try {
     const client = await SerfClient.connect({
       host: '127.0.0.1',
       port: RPC_PORTS + agents.indexOf(agent),
       authKey: RPC_AUTH,
     });
-    return await question(client).finally(() => client.close());
+    return await call(client).finally(() => client.close());
   } catch (error) {
     if (isMembershipError(error)) return undefined;
     throw error;

@@ -10,7 +10,7 @@ const QUICK = { sizes: [3], step: { restSeconds: 1, seconds: 1, lanes: 1 } };
 /** With twice as many, a cluster on two cores did not converge. */
 const AGENTS_PER_CORE = 50;
 
-/** One cluster with as many members as the machine carries. */
+/** Grows one cluster to as many members as the machine can run. */
 export const gossip: Part = {
   name: 'gossip',
   about:

@@ -6,32 +6,32 @@ import { AgentHost } from './agent-host.ts';
 
 const AGENTS_PER_HOST = 50;
 const READ_EVERY_MS = 200;
-/** For many processes that start at once on few cores. */
-const GROW_LIMIT_MS = 300_000;
+/** Long enough for many processes to start at once on a few cores. */
+const GROW_TIMEOUT_MS = 300_000;
 /** The pause after many joins. A large cluster takes longer to settle. */
 const SETTLE_MS = 3_000;
-/** Longer than it takes Serf to spread anything: what the balancer has not seen by then, it has missed. */
+/** Serf propagates any change within this time, so a change that takes longer counts as missed. */
 const MISSED_AFTER_MS = 60_000;
 
 export interface StepOptions {
-  /** Without any change. */
+  /** The duration of the idle phase. */
   readonly restSeconds: number;
-  /** With agents that leave and come again. */
+  /** The duration of the churn phase, in which agents leave and rejoin. */
   readonly seconds: number;
-  /** How many do so at the same time. */
+  /** The number of agents that leave and rejoin concurrently. */
   readonly lanes: number;
 }
 
-/** The cluster with so many agents. */
+/** The measurements at one cluster size. */
 export interface Step {
   readonly agents: number;
-  /** Those of them that were started for this step, all at once. */
+  /** The number of agents that were started concurrently for this step. */
   readonly fresh: number;
-  /** From their start to the balancer having the last of their servers, in ms. */
+  /** The time from their start until the balancer has all of their servers. */
   readonly inBalancerMs: number;
-  /** From their start to the last of all agents having all members, in ms. */
+  /** The time from their start until every agent sees every member. */
   readonly everywhereMs: number;
-  /** Of the balancer's container. */
+  /** The resource usage of the balancer's container. */
   readonly atRest: Usage;
   readonly underChurn: Usage;
   readonly changes: Changes;
@@ -46,10 +46,10 @@ interface Changes {
   missed: number;
 }
 
-/** What the balancer's handler logs of a node: it is in rotation; it is no server any more. */
+/** The events that the balancer logs when a node enters rotation and when its server is removed. */
 type Event = 'applied' | 'gone';
 
-/** One cluster with a real balancer, to which more and more agents come. */
+/** A cluster with a real balancer and a growing number of agents. */
 export class GrowingCluster {
   readonly #cluster: Cluster;
   readonly #balancer: Balancer;
@@ -74,15 +74,15 @@ export class GrowingCluster {
     await this.#cluster.close();
   }
 
-  /** Brings the cluster to so many agents, leaves it alone for a while, and then lets some of them come and go. */
+  /** Grows the cluster to this number of agents, then measures it at rest and under churn. */
   async step(agents: number, options: StepOptions): Promise<Step> {
     const { stage } = this.#cluster;
     const { container } = this.#balancer;
     const growth = await this.#grow(agents - this.#agents.length);
     await pause(SETTLE_MS);
-    const before = processorMs();
+    const before = cpuTimesMs();
     const atRest = await usageDuring(stage, container, () => pause(options.restSeconds * 1_000));
-    const after = processorMs();
+    const after = cpuTimesMs();
     const machineCpu = (after.busy - before.busy) / (after.all - before.all);
     const changes: Changes = { joinMs: [], leaveMs: [], missed: 0 };
     const underChurn = await usageDuring(stage, container, () => this.#churn(changes, options));
@@ -108,7 +108,7 @@ export class GrowingCluster {
     this.#hosts.push(...hosts);
     const startedAt = Date.now();
     await Promise.all(hosts.map((host) => host.ask({ do: 'start', agents: host.agents })));
-    const limits = { limitMs: GROW_LIMIT_MS, everyMs: READ_EVERY_MS };
+    const limits = { limitMs: GROW_TIMEOUT_MS, everyMs: READ_EVERY_MS };
     // The balancer is a member itself.
     const members = this.#agents.length + 1;
     const everywhere = until(
@@ -131,7 +131,7 @@ export class GrowingCluster {
     return { fresh, inBalancerMs: Number(inBalancerAt) - startedAt, everywhereMs: everywhereAt - startedAt };
   }
 
-  /** Has agents leave and come again, in turn, as long as the time goes; all are there again in the end. */
+  /** Makes agents leave and rejoin in turn for the given time. All agents are running again afterwards. */
   async #churn(changes: Changes, { seconds, lanes }: StepOptions): Promise<void> {
     const endAt = performance.now() + seconds * 1_000;
     const waiting = this.#hosts.flatMap((host) => host.agents.map((agent) => ({ host, agent })));
@@ -165,7 +165,7 @@ export class GrowingCluster {
     }
   }
 
-  /** When the balancer first logged this of each node, since then. All times in ms since the epoch. */
+  /** Returns when the balancer first logged the event for each node after `since`, in ms since the epoch. */
   async #logged(event: Event, since: number): Promise<Map<string, number>> {
     const times = new Map<string, number>();
     for (const line of await this.#balancer.container.logsJson('handler')) {
@@ -183,7 +183,7 @@ export class GrowingCluster {
   }
 }
 
-function processorMs(): { busy: number; all: number } {
+function cpuTimesMs(): { busy: number; all: number } {
   const times = cpus().map((cpu) => cpu.times);
   const all = times.flatMap((each) => Object.values(each)).reduce((sum, ms) => sum + ms, 0);
   return { all, busy: all - times.reduce((sum, { idle }) => sum + idle, 0) };

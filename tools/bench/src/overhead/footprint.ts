@@ -6,23 +6,23 @@ import { MIB, type Usage, usageDuring } from '../usage.ts';
 
 export interface Footprint {
   readonly name: string;
-  /** From `docker run` to the app's first answer on its own port, in ms. */
+  /** The time from `docker run` to the app's first response on its own port. */
   readonly startMs: readonly number[];
-  /** From `docker stop` to its end, in ms. */
+  /** The time from `docker stop` until the container exits. */
   readonly stopMs: readonly number[];
-  /** While there are no requests. */
+  /** The resource usage without requests. */
   readonly atRest: readonly Usage[];
 }
 
-/** When and how long a container is looked at, from when the web node is in rotation. */
+/** The timing of the idle measurement, which starts `settleSeconds` after the web node enters rotation. */
 export interface Rest {
-  /** How many containers of each kind rest, and are then timed while they stop. */
+  /** The number of containers of each kind for which idle usage and stop time are measured. */
   readonly resting: number;
   readonly settleSeconds: number;
   readonly restSeconds: number;
 }
 
-/** The demo app by itself in a container without a health check, and in a web node of the same image. */
+/** Compares the demo app in a plain container without a health check to a web node of the same image. */
 export async function measureFootprint(
   rounds: number,
   { resting, settleSeconds, restSeconds }: Rest,

@@ -2,11 +2,11 @@ import { median, rounded } from '@rollcall/churn';
 import { type Goal, goalWithReason, type Part } from '../result.ts';
 import { cpuOf, type Footprint, footprintTable, measureFootprint, memoryOf } from './footprint.ts';
 
-/** The rest is as long as from one health check to the next. Only starts vary enough to need many samples. */
+/** The idle phase lasts one health check interval. Only start times vary enough to need many samples. */
 const FULL = { containers: 10, resting: 3, settleSeconds: 15, restSeconds: 30 };
 const QUICK = { containers: 1, resting: 1, settleSeconds: 0, restSeconds: 1 };
 
-/** What the cluster costs a node. */
+/** Measures Rollcall's overhead per node. */
 export const overhead: Part = {
   name: 'overhead',
   about: 'The overhead of a cluster, per node.',

@@ -28,9 +28,9 @@ export interface Round extends Omit<LoadResult, 'requests'> {
 
 export interface Cost {
   readonly name: string;
-  /** Before any load. */
+  /** The memory usage before any load. */
   readonly idleBytes: number;
-  /** By the workload's name. */
+  /** Keyed by workload name. */
   readonly rounds: ReadonlyMap<string, Round[]>;
 }
 

@@ -5,7 +5,7 @@ import { CHANGES, type Change, type ChangeLog, type ChangeOptions } from './chan
 /** A paused node responds after the pause, when a real client would have given up. */
 const TIMEOUT_MS = 2_000;
 
-/** @param logs by the contender's name */
+/** @param logs keyed by contender name */
 export function lossTable(
   logs: ReadonlyMap<string, ChangeLog>,
   { nodes, rounds, rate, pauseSeconds }: ChangeOptions,

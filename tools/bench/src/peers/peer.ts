@@ -26,7 +26,7 @@ export interface Peer {
     readonly method: string;
     /** Serves HTTP on port 80, from port 3000 of the network's containers that are named `web`. */
     setup(network: string): Setup;
-    /** For those containers. */
+    /** Additional options for the `web` containers. */
     nodeOptions?(network: string): Pick<ContainerOptions, 'labels' | 'files' | 'healthCheck'>;
     /** The peer gets this signal after nodes were added or removed. */
     readonly reloadSignal?: NodeJS.Signals;

@@ -1,6 +1,6 @@
 /**
- * What V8 writes with `--cpu-prof`, as far as it is read here. Times are µs of the machine's monotonic clock, which
- * `process.hrtime()` reads, too. Source: Chrome DevTools Protocol, Profiler.Profile.
+ * The fields of V8's `--cpu-prof` output that the benchmark reads. Times are in µs on the monotonic clock
+ * that `process.hrtime()` also uses. Source: Chrome DevTools Protocol, Profiler.Profile.
  */
 export interface CpuProfile {
   readonly nodes: readonly {
@@ -9,32 +9,32 @@ export interface CpuProfile {
     readonly children?: readonly number[];
   }[];
   readonly startTime: number;
-  /** A node's id each. */
+  /** The node ID of each sample. */
   readonly samples: readonly number[];
-  /** From the sample before, for the first one from `startTime`, to this one. */
+  /** The time since the previous sample, or since `startTime` for the first one. */
   readonly timeDeltas: readonly number[];
 }
 
 export interface Frame {
   readonly functionName: string;
-  /** Empty for what is no JavaScript. */
+  /** Empty for frames that are not JavaScript. */
   readonly url: string;
   readonly lineNumber: number;
 }
 
-/** Of the monotonic clock, in µs. */
+/** An interval on the monotonic clock, in µs. */
 export interface Span {
   readonly from: number;
   readonly to: number;
 }
 
-/** Where the process was, innermost frame first, and for how long. */
+/** A call stack, innermost frame first, and the time spent in it. */
 export interface Stack {
   readonly frames: readonly Frame[];
   readonly us: number;
 }
 
-/** The stacks of a profile within some spans of time, which do not overlap. A sample stands for the time until the next. */
+/** Returns the stacks within non-overlapping spans. Each sample accounts for the time until the next one. */
 export function stacksOf(profile: CpuProfile, spans: readonly Span[]): Stack[] {
   const usOfNode = new Map<number, number>();
   let from = profile.startTime;
@@ -70,7 +70,7 @@ export interface Sum {
   readonly us: number;
 }
 
-/** The time of all stacks that get the same name, the longest first. Stacks without a name are left out. */
+/** Sums the time of stacks by name, longest first. Stacks without a name are omitted. */
 export function sumBy(
   stacks: readonly Stack[],
   nameOf: (frames: readonly Frame[]) => string | undefined,

@@ -8,7 +8,7 @@ import { isWaiting } from './where.ts';
 const FULL = { starts: 10, servers: 10_000, rounds: 10 };
 const QUICK = { starts: 1, servers: 10, rounds: 2 };
 
-/** Where the time goes in the two slowest parts. */
+/** Profiles the two slowest operations. */
 export const profile: Part = {
   name: 'profile',
   about:

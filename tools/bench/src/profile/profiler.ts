@@ -20,7 +20,7 @@ const PROFILER_FLAGS = [
   '--cpu-prof',
   `--cpu-prof-dir=${DIRECTORY}`,
   `--cpu-prof-name=${FILE}`,
-  // Half of the default, in µs: a start is short.
+  // This is half the default interval, in µs, because startup is short.
   '--cpu-prof-interval=500',
 ];
 
@@ -31,10 +31,10 @@ async function readProfile(container: TestContainer): Promise<CpuProfile> {
   return JSON.parse(text);
 }
 
-/** From the clock of profiles to the time of day. */
+/** An expression for the offset from the profiler's monotonic clock to wall-clock time. */
 const CLOCKS_APART_MS = 'Date.now() - Number(process.hrtime.bigint()) / 1e6';
 
-/** Profiles the handler in web nodes that start one after the other, from s6 starting it until it has started. */
+/** Starts web nodes sequentially, and profiles each handler from its launch until it logs `started`. */
 export async function profileStarts(count: number): Promise<Kind> {
   const cluster = await Cluster.open('bench-profile-start');
   try {
@@ -55,14 +55,14 @@ export async function profileStarts(count: number): Promise<Kind> {
   }
 }
 
-/** When s6 started the handler, and when that logged that it has started; both are times of day. */
+/** Returns the span from s6 launching the handler until it logs `started`, on the profiler's clock. */
 async function startOf(node: ClusterNode): Promise<Span> {
   const [from, to] = await until('the handler to log its start', async () => {
     const up = (await node.status())?.services.find(({ name }) => name === 'handler')?.since;
     const started = (await node.container.logsJson('handler')).find(({ msg }) => msg === 'started');
     return up !== undefined && started ? ([up, Date.parse(String(started['time']))] as const) : undefined;
   });
-  // Asked in the container, as the engine may run on another kernel than this process.
+  // Read the offset in the container, because the engine may run on a different kernel than this process.
   const { stdout } = await node.container.exec(['node', '-p', CLOCKS_APART_MS]);
   const us = (timeOfDayMs: number) => (timeOfDayMs - Number(stdout)) * 1_000;
   return { from: us(from), to: us(to) };

@@ -5,21 +5,24 @@ import { functionOf, whereOf } from './where.ts';
 const FUNCTIONS = 8;
 
 export interface Profiled {
-  /** What the time is spent on, as a title. */
+  /** The name of the profiled operation. */
   readonly title: string;
   readonly kinds: readonly Kind[];
   readonly note: string;
 }
 
 export interface Kind {
-  /** Empty where there is only one. */
+  /** Empty if there is only one kind. */
   readonly name: string;
-  /** How often it was done in these stacks. */
+  /** The number of operations that the stacks cover. */
   readonly times: number;
   readonly stacks: readonly Stack[];
 }
 
-/** Where the time of one goes, and the functions that take most of it themselves; shares are of all kinds together. */
+/**
+ * Tabulates the mean time per operation by location, and the functions with the highest self time. Shares are
+ * computed across all kinds.
+ */
 export function profileTables({ title, kinds, note }: Profiled): Findings['tables'] {
   const columns = [...kinds.map(({ name }) => (name === '' ? 'ms' : `${name}, ms`)), 'share'];
   const stacks = kinds.flatMap((kind) => kind.stacks);
@@ -63,7 +66,7 @@ function usOf(stacks: readonly Stack[]): number {
   return stacks.reduce((sum, { us }) => sum + us, 0);
 }
 
-/** In ms: a profile is no finer. */
+/** Converts to ms with one decimal place, because profiles are no more precise. */
 function tenthsOfMs(us: number): number {
   return Math.round(us / 100) / 10;
 }

@@ -1,9 +1,9 @@
 import type { Frame } from './cpu-profile.ts';
 
-/** Stands for the time that a process takes until V8 can profile it. */
+/** A synthetic frame for the time before V8 starts profiling. */
 export const BEFORE: Frame = { functionName: '(before)', url: '', lineNumber: 0 };
 
-/** V8's own words for what is no function, and that of `BEFORE` -> ours. */
+/** Display names for V8's pseudo-frames and for `BEFORE`. */
 const NO_FUNCTION = new Map([
   [BEFORE.functionName, 'node: before it can be profiled'],
   ['(garbage collector)', 'garbage collector'],
@@ -15,8 +15,9 @@ const NO_FUNCTION = new Map([
 export const isWaiting = ([innermost]: readonly Frame[]): boolean => innermost?.functionName === '(idle)';
 
 /**
- * Where a stack's time goes: the innermost of our files or of Node's loaders in it. So what Node does for a function of
- * ours is that function's; to find, read and compile a module is the loader's, and to run its top level the module's own.
+ * Attributes a stack to its innermost frame in Rollcall's code or in Node's module loader. Time in Node's
+ * APIs therefore counts toward the caller. Resolving, reading and compiling a module count toward the loader,
+ * and its top-level code toward the module.
  */
 export function whereOf(frames: readonly Frame[]): string {
   const noFunction = NO_FUNCTION.get(frames[0]?.functionName ?? '');
@@ -27,13 +28,13 @@ export function whereOf(frames: readonly Frame[]): string {
   return owner ?? (outermost.startsWith('node:internal/main/') ? 'node: starting itself' : 'node: other');
 }
 
-/** The function that had the processor itself, with its place; undefined for what is no function. */
+/** Returns the name and location of the innermost function; undefined for a pseudo-frame. */
 export function functionOf([frame, ...callers]: readonly Frame[]): string | undefined {
   if (!frame || NO_FUNCTION.has(frame.functionName)) return undefined;
   return `${frame.functionName || nameless(frame, callers)} (${placeOf(frame.url)})`;
 }
 
-/** By the function that it was called from: a line of a bundle says little. */
+/** Names an anonymous function after its caller, because a line number in a bundle is of little use. */
 function nameless({ url, lineNumber }: Frame, callers: readonly Frame[]): string {
   if (lineNumber === 0) return 'top level';
   const owner = callers.find((caller) => caller.url === url && caller.functionName !== '');
