@@ -3,28 +3,31 @@ import { type Cluster, request, type TestContainer, until } from '@rollcall/test
 const IMAGE = 'rollcall/webapp';
 const APP_PORT = 3000;
 const PROBE_PORT = 8080;
-/** The most that an app may take to answer, in ms. */
-const LIMIT_MS = 100_000;
+/** The timeout for an app's first response. */
+const TIMEOUT_MS = 100_000;
 
-/** Asks what its path names, `/ADDRESS`, until that answers, and answers with the time, in ms since the epoch. */
+/**
+ * For a request to `/ADDRESS`, polls that app until it returns 200, then responds with the time in ms since
+ * the epoch.
+ */
 const PROBE = `
   const { createServer, get } = require('node:http');
-  const ask = (url, answered) => {
-    const again = () => setTimeout(ask, 2, url, answered);
-    get(url, { agent: false }, (answer) => {
-      answer.resume();
-      if (answer.statusCode === 200) answered();
+  const poll = (url, onReady) => {
+    const again = () => setTimeout(poll, 2, url, onReady);
+    get(url, { agent: false }, (response) => {
+      response.resume();
+      if (response.statusCode === 200) onReady();
       else again();
     }).on('error', again);
   };
   createServer(({ url }, response) => {
     if (url === '/') response.end('ready');
-    else ask('http:/' + url + ':${APP_PORT}/', () => response.end(String(Date.now())));
+    else poll('http:/' + url + ':${APP_PORT}/', () => response.end(String(Date.now())));
   }).listen(${PROBE_PORT});`;
 
 /**
- * Finds out when an app first answers, without a balancer. It asks from within the cluster's network: addresses there are not
- * reachable from every engine's host, and to publish a port takes time.
+ * Measures when an app first responds, bypassing the balancer. It polls from inside the cluster's network,
+ * because container addresses are not reachable from every engine's host and publishing a port takes time.
  */
 export class AppProbe {
   readonly #url: string;
@@ -47,13 +50,13 @@ export class AppProbe {
     this.#url = url;
   }
 
-  /** Waits for it. @returns when it came, in ms since the epoch */
+  /** Waits for the app's first response. @returns its time in ms since the epoch */
   async firstAnswer({ address }: TestContainer): Promise<number> {
-    return Number((await request(`${this.#url}/${address}`, { limitMs: LIMIT_MS })).text());
+    return Number((await request(`${this.#url}/${address}`, { limitMs: TIMEOUT_MS })).text());
   }
 }
 
-/** The nodes' own app in a container without services, gossip and health check, that Docker's DNS knows as `web`, too. */
+/** Runs the demo app without s6 services, gossip or a health check, under the network alias `web`. */
 export async function runPlainApp(
   { stage, network }: Pick<Cluster, 'stage' | 'network'>,
   hostname = 'plain',

@@ -7,22 +7,22 @@ import type { Disturbance, Due } from './schedule.ts';
 
 /** A node stops only while this many others serve. */
 const MUST_STAY = 2;
-/** When exactly a node came is read from the logs: to ask often would only take from the machine what joins need. */
-const ASK_EVERY_MS = 250;
-/** A plain container is run beside the first join and each so many later: it takes from the machine what joins need. */
+/** Exact join times come from the logs, so faster polling would only take CPU time from the joins. */
+const POLL_INTERVAL_MS = 250;
+/** A baseline container runs after the first join and then at this interval, as it competes with joins for CPU. */
 const JOINS_PER_PLAIN_RUN = 4;
 
-/** Disturbs a cluster, and notes when each disturbance began, struck and was over. */
+/** Injects disturbances into a cluster, and records the time window of each. */
 export class Disturber {
   readonly windows: Window[] = [];
   readonly failures: Failure[] = [];
-  /** From `docker run` to the first answer of the app by itself, in ms: beside some of the joins. */
+  /** The times from `docker run` to the app's first response in a plain container, in ms. */
   readonly plainRuns: number[] = [];
   readonly #cluster: Cluster;
   readonly #balancers: readonly [Balancer, ...Balancer[]];
   readonly #probe: AppProbe;
   readonly #drainSeconds: number;
-  /** In service, and nothing is being done to them. */
+  /** The nodes that are in rotation and not being disturbed. */
   readonly #calm: ClusterNode[] = [];
   #nodes = 0;
   #templates = 0;
@@ -45,7 +45,7 @@ export class Disturber {
     this.#nodes += 1;
     const env = { ROLLCALL_DRAIN_SECONDS: String(this.#drainSeconds) };
     const node = await this.#cluster.web(`s${this.#nodes}`, { env });
-    // Its status is read by a process in its container, which a node that starts would be slower for.
+    // Poll the balancers first. Reading the node's status can require an exec, which would slow its startup.
     await this.#untilUp(node);
     const readyAt = await this.#untilServing(node, from);
     const until = Date.now();
@@ -53,11 +53,11 @@ export class Disturber {
     return { what: 'join', node: node.name, from, struckBy: until, until, readyAt };
   }
 
-  /** Carries one out, to its end. Never rejects: a failure must not cost the figures of all the others. */
+  /** Runs a disturbance to completion. It never rejects, so that one failure does not discard the other results. */
   async carryOut({ what, draw }: Due): Promise<void> {
     try {
       this.windows.push(await this.#carryOut(what, draw));
-      // Under the same load, and not at the same time.
+      // Measure the baseline under the same load, but not concurrently with the join.
       if (what === 'join') await this.#runPlainly();
     } catch (error) {
       this.failures.push({ what, why: error instanceof Error ? error.message : String(error) });
@@ -107,7 +107,7 @@ export class Disturber {
     }
   }
 
-  /** Chooses a node and keeps other disturbances from it, once there are others enough to serve. */
+  /** Waits until enough other nodes are serving, then reserves a node for one disturbance. */
   async #take(draw: number): Promise<ClusterNode> {
     return await until(`${MUST_STAY + 1} nodes in service`, () => {
       if (this.#calm.length <= MUST_STAY) return undefined;
@@ -130,7 +130,7 @@ export class Disturber {
   async #crash(what: Disturbance, node: ClusterNode, service: string): Promise<Window> {
     const crashed = await this.#act(what, node, async () => {
       const before = await node.killService(service);
-      // A process that has its signal still takes connections until it is seen to be dead.
+      // A signaled process can still accept connections until it has exited.
       await until(`${service} to exit on ${node.name}`, async () => (await node.pidOf(service)) !== before);
     });
     await until(`${service} of ${node.name} to come back`, async () => (await node.pidOf(service)) > 0);
@@ -138,7 +138,7 @@ export class Disturber {
     if (balancer) {
       await until(`a response from ${node.name}`, () => balancer.get());
     } else {
-      // Until then its status is the one from before the crash, and a stop would find no handler to drain it.
+      // Until then, the status predates the crash, and a stop would find no handler to drain the node.
       await until(`the handler of ${node.name} to see ${service} back`, async () => {
         const services = (await node.status())?.services ?? [];
         return services.some(({ name, up, since }) => name === service && up && since > crashed.from);
@@ -163,8 +163,9 @@ export class Disturber {
   }
 
   /**
-   * Waits until the app of a node has been ready after this time, and the balancers have the node up: either by itself may
-   * still be of a life before. @returns since when the app is ready, in ms since the epoch
+   * Waits until the app has become ready after `since` and all balancers report the node as up. Either signal
+   * alone could be stale.
+   * @returns when the app became ready, in ms since the epoch
    */
   async #untilServing(node: ClusterNode, since: number): Promise<number> {
     const readyAt = await until(`the app of ${node.name} to be ready`, async () => {
@@ -182,7 +183,7 @@ export class Disturber {
     for (const balancer of this.#balancers) {
       const isUp = async () =>
         (await balancer.stats()).some(({ server, status }) => server === name && status === 'UP');
-      await until(`${name} up on the stats page of ${balancer.name}`, isUp, { everyMs: ASK_EVERY_MS });
+      await until(`${name} up on the stats page of ${balancer.name}`, isUp, { everyMs: POLL_INTERVAL_MS });
     }
   }
 }

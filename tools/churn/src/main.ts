@@ -45,7 +45,7 @@ const result = await run({
   rate,
   seed,
   balancers,
-  // The nodes' own default.
+  // This matches the default of ROLLCALL_DRAIN_SECONDS.
   drainSeconds: 5,
   totals: {
     join: joins,

@@ -2,10 +2,8 @@ import { createRequire } from 'node:module';
 import { build } from 'esbuild';
 
 /**
- * A program of this workspace with all that it imports, as one ES module: what runs in a container or a process of its own
- * has nothing but Node.
- *
- * @param name as a package exports it, such as `@rollcall/churn/sender`
+ * Bundles a workspace program and its imports into one ES module, so that it needs only Node to run.
+ * @param name a package export, such as `@rollcall/churn/sender`
  */
 export async function programCode(name: string): Promise<string> {
   const { outputFiles } = await build({

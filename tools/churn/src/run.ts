@@ -14,12 +14,12 @@ export interface RunOptions {
   /** Requests per second. */
   readonly rate: number;
   readonly seed: number;
-  /** How many the clients know, at least 1. */
+  /** The number of balancers, at least 1. */
   readonly balancers: number;
   readonly totals: Totals;
   /** The nodes' ROLLCALL_DRAIN_SECONDS; `docker stop` gives them 5 s more. */
   readonly drainSeconds: number;
-  /** Called as each disturbance begins, for whoever watches. */
+  /** Reports the start of each disturbance. */
   readonly onDue?: (due: Due) => void;
 }
 
@@ -27,15 +27,15 @@ export interface Run {
   readonly ledger: Ledger;
   readonly windows: readonly Window[];
   readonly summary: Summary;
-  /** Of every node that there was, by its name. */
+  /** The logs of all nodes, including stopped ones, keyed by name. */
   readonly logs: ReadonlyMap<string, string>;
 }
 
 const NODES: NodeLimits = { initial: 3, least: 3, most: 6 };
-/** Load alone, before the first disturbance and after the last, in ms. */
+/** The undisturbed period before the first disturbance and after the last. */
 const CALM_MS = 2_000;
 
-/** Brings up a cluster of its own, loads and disturbs it, and accounts for every request. */
+/** Starts a temporary cluster, disturbs it under load, and records the outcome of every request. */
 export async function run(options: RunOptions): Promise<Run> {
   const { durationMs, rate, seed, totals, drainSeconds, onDue } = options;
   const dues = schedule(totals, durationMs, NODES, seed);
@@ -53,7 +53,7 @@ export async function run(options: RunOptions): Promise<Run> {
       seed,
     });
     try {
-      // A load that dies ends the run.
+      // Abort the run if the load generator crashes.
       await Promise.race([disturb(disturber, dues, onDue), load.result]);
     } finally {
       await load.stop();
@@ -88,7 +88,7 @@ async function logsOf(nodes: readonly ClusterNode[]): Promise<Map<string, string
   return logs;
 }
 
-/** Each begins at its time, whether those before are over or not. */
+/** Starts each disturbance on schedule, even if earlier ones are still in progress. */
 async function disturb(
   disturber: Disturber,
   dues: readonly Due[],

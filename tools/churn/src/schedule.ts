@@ -1,51 +1,49 @@
 import { between, oneOf, type Random, seeded } from './random.ts';
 
-/** What is done to a cluster while it serves. */
+/** The changes and faults that are injected under load. */
 export const DISTURBANCES = [
-  /** A new node comes. */
+  /** A new node joins. */
   'join',
   /** A node is stopped, as `docker stop` does. */
   'stop',
-  /** A node's whole container is killed with -9, and a new one takes its place. */
+  /** A node's container is killed with SIGKILL and replaced. */
   'kill',
-  /** A process is killed with -9. */
+  /** A process is killed with SIGKILL. */
   'crash app',
   'crash node handler',
   'crash node serf',
   'crash balancer handler',
   'crash balancer serf',
   'crash haproxy',
-  /** The balancer's template changes, which takes a reload. */
+  /** The balancer's template changes, which requires a reload. */
   'reload',
 ] as const;
 
 export type Disturbance = (typeof DISTURBANCES)[number];
 
-/** How often each is to happen. */
+/** The number of disturbances of each kind. */
 export type Totals = Readonly<Record<Disturbance, number>>;
 
 export interface Due {
   readonly what: Disturbance;
-  /** ms from the start. */
+  /** The offset from the start of the run, in ms. */
   readonly at: number;
-  /** In [0, 1): chooses the node that it happens to, among those that it can happen to then. */
+  /** A random number in [0, 1) that selects the target among the eligible nodes. */
   readonly draw: number;
 }
 
 export interface NodeLimits {
-  /** Nodes at the start. */
   readonly initial: number;
-  /** Never fewer than these are left by a stop. */
+  /** The minimum number of nodes after a stop. */
   readonly least: number;
-  /** Never more than these are made by a join. */
+  /** The maximum number of nodes after a join. */
   readonly most: number;
 }
 
 /**
- * A schedule with exactly these totals, the same one for the same seed: evenly spread over the time with some
+ * Returns a deterministic schedule with exactly these totals. The disturbances are evenly spaced with some
  * jitter, in an order that keeps the number of nodes within its limits.
- *
- * @throws RangeError when no order can
+ * @throws RangeError if there is no such order
  */
 export function schedule(totals: Totals, durationMs: number, limits: NodeLimits, seed: number): Due[] {
   const random = seeded(seed);
@@ -68,7 +66,7 @@ function orderOf(totals: Totals, { initial, least, most }: NodeLimits, random: R
     const possible = rest.filter(
       (what) => (what !== 'join' || nodes < most) && (what !== 'stop' || nodes > least),
     );
-    // Each as likely as there are of it still to come, so that none is left for the end.
+    // Weight each kind by its remaining count, so that no kind accumulates at the end.
     const what = oneOf(
       random,
       possible.flatMap((each) => Array<Disturbance>(left[each]).fill(each)),

@@ -1,4 +1,4 @@
-/** Middle and tail of some measured values, in their own unit. Where nothing was measured all but `count` are NaN. */
+/** Summary statistics in the unit of the samples. Without samples, all fields except `count` are NaN. */
 export interface Spread {
   readonly count: number;
   readonly median: number;
@@ -7,7 +7,7 @@ export interface Spread {
   readonly most: number;
 }
 
-/** By nearest rank. A value that is not finite was not measured, and is left out. */
+/** Uses the nearest-rank method. Non-finite values are treated as missing samples and ignored. */
 export function spread(values: Iterable<number>): Spread {
   const sorted = [...values].filter(Number.isFinite).sort((a, b) => a - b);
   const at = (share: number) => sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? Number.NaN;
@@ -16,7 +16,7 @@ export function spread(values: Iterable<number>): Spread {
 
 export const median = (values: Iterable<number>): number => spread(values).median;
 
-/** To at most three digits that mean something. */
+/** Rounds to three significant digits, but keeps all digits before the decimal point. */
 export function rounded(value: number): number {
   return Number(value.toPrecision(Math.max(3, Math.ceil(Math.log10(Math.abs(value) + 1)))));
 }

@@ -7,7 +7,8 @@ import { run } from '../src/run.ts';
 it('loses nothing while nodes come and go, processes crash and the template changes', async () => {
   const { summary } = await run({
     durationMs: 40_000,
-    // All kinds at any moment, and no strain for two cores that have other tests to run.
+    // This rate keeps all kinds of requests in flight without overloading two cores that also run other
+    // tests.
     rate: 40,
     seed: 1,
     balancers: 2,
@@ -29,7 +30,7 @@ it('loses nothing while nodes come and go, processes crash and the template chan
   console.log(report(summary));
   expect(summary.broken).toEqual([]);
   expect(summary.failures).toEqual([]);
-  // For the template, unless HAProxy crashed just then and started with it; never for a node.
+  // Only the template change causes a reload, and even that does not if HAProxy restarts at the same time.
   expect(summary.reloads.count).toBeLessThanOrEqual(summary.reloads.expected);
 });
 

@@ -1,18 +1,17 @@
 import { KINDS, type RequestRecord } from '../load/record.ts';
 import { isUnder, type Window } from './window.ts';
 
-/** A request that was not simply answered right, and the disturbances that it may have met. */
+/** A lost or retried request, and the disturbances that overlapped with it. */
 export interface Harmed {
   readonly record: RequestRecord;
   readonly during: readonly Window[];
-  /** The one of them that it could not be saved from; absent: a broken promise. */
+  /** The disturbance that made the failure unavoidable. Without one, the failure violates a guarantee. */
   readonly excuse?: Window;
 }
 
 /**
- * Looks at everything that was lost or had to be sent again.
- *
- * @param balancers how many the clients know
+ * Decides for each lost or retried request whether the failure was unavoidable.
+ * @param balancers the number of balancers that clients use
  */
 export function judge(
   harmed: readonly RequestRecord[],
@@ -28,12 +27,13 @@ export function judge(
 
 function excuses(window: Window, record: RequestRecord): boolean {
   switch (window.what) {
-    // What is in flight goes with it. Of that a POST cannot be sent again for its client, nor an answer that has begun;
-    // everything else must be saved.
+    // Requests in flight fail with the app. The balancer cannot retry a POST or a partially sent response,
+    // but all other requests must succeed.
     case 'kill':
     case 'crash app':
       return isInFlight(window, record) && isBeyondRepeat(record);
-    // Its clients' connections go with it, and it takes no new ones until it is back; the others take them.
+    // The balancer drops its connections and accepts none until it restarts, so clients fail over to the
+    // others.
     case 'crash haproxy':
       return record.to === window.url && isBeyondRepeat(record);
     default:
@@ -41,12 +41,12 @@ function excuses(window: Window, record: RequestRecord): boolean {
   }
 }
 
-/** Not to be saved by sending it again: it was, or must not be. */
+/** Whether the client already recovered with a retry, or must not retry this kind of request. */
 function isBeyondRepeat({ outcome, kind }: RequestRecord): boolean {
   return outcome === 'right' || !KINDS[kind].repeatable;
 }
 
-/** Every balancer's HAProxy has crashed, this one's too: none is there to take the request. */
+/** Whether HAProxy crashed on every balancer, including this window's, so that none could serve the request. */
 function isLast(window: Window, during: readonly Window[], balancers: number): boolean {
   const crashed = during.filter(({ what }) => what === 'crash haproxy');
   return crashed.includes(window) && new Set(crashed.map(({ node }) => node)).size === balancers;

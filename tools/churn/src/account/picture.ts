@@ -4,10 +4,10 @@ import { DISTURBANCES } from '../schedule.ts';
 import { spread } from '../statistics.ts';
 import type { Window } from './window.ts';
 
-/** Points of a line: more would not be seen. */
+/** The number of points per line. More would not be distinguishable. */
 const BUCKETS = 200;
 
-/** A run over time as SVG: answers per second, how long short ones took, and what happened meanwhile. */
+/** Plots a run as SVG: responses per second, the latency of short requests, and the disturbances. */
 export function picture(records: Iterable<RequestRecord>, windows: readonly Window[], title: string): string {
   const all = [...records];
   const from = all.reduce((least, { sentAt }) => Math.min(least, sentAt), Number.POSITIVE_INFINITY);

@@ -5,10 +5,10 @@ import type { Stage } from './stages.ts';
 import type { Summary } from './summary.ts';
 import type { Window } from './window.ts';
 
-/** More harmed requests show no new pattern. */
+/** A longer list of failed requests would reveal no new pattern. */
 const LISTED_MAX = 40;
 
-/** A run in Markdown, for a terminal as well. */
+/** Formats a run as Markdown that is also readable in a terminal. */
 export function report(summary: Summary): string {
   return [
     ...tablesOf(summary).map(markdownTable),
@@ -83,7 +83,7 @@ const stageTable = (way: string, stages: readonly Stage[]): Table => ({
 
 const cells = (spread: Spread) => [spread.count, ...middleAndTail(spread)];
 
-/** Whether the promises were kept, in sentences. */
+/** States whether the run met the guarantees. */
 function verdict(summary: Summary): string[] {
   const { kinds, harmed, broken, failures, reloads } = summary;
   const sent = kinds.reduce((sum, row) => sum + row.sent, 0);
@@ -100,7 +100,7 @@ function verdict(summary: Summary): string[] {
     : [`Kept: all ${sent} requests succeeded.`];
 }
 
-/** What is only excused as no balancer was there to take it. */
+/** Describes the losses that are acceptable only because all balancers were down. */
 function whileDown({ balancers, harmed }: Summary): string {
   const count = harmed.filter(
     ({ record, excuse }) =>

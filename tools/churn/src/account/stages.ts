@@ -5,31 +5,31 @@ import type { Window } from './window.ts';
 /** A line of a handler's log. */
 export type LogLine = Readonly<Record<string, unknown>>;
 
-/** What there is to read of a join once it is over. */
+/** The logs and timestamps of a completed join. */
 export interface JoinLogs {
   readonly join: Window;
   /** When the engine had started the container, in ms since the epoch. */
   readonly startedAt: number;
-  /** Of the node's own handler. */
+  /** The log of the node's handler. */
   readonly log: readonly LogLine[];
-  /** Of each balancer's handler. */
+  /** The log of each balancer's handler. */
   readonly balancerLogs: readonly (readonly LogLine[])[];
 }
 
-/** A part of the way from `docker run` to the first answer. */
+/** One step between `docker run` and the first response. */
 export interface Stage {
   readonly what: string;
   readonly took: Spread;
-  /** Of all the time that nodes took on that half of the way, before or after their app was ready: 0 to 1. */
+  /** The stage's share of its phase (before or after the app is ready), from 0 to 1. */
   readonly share: number;
 }
 
 export interface Stages {
   readonly untilReady: readonly Stage[];
   readonly sinceReady: readonly Stage[];
-  /** From the app's first passed check until a client sent what a balancer then gave to the node. */
+  /** The time from the app's first passed check until a client sent the first request that the node served. */
   readonly readyToFirstRequest: Spread;
-  /** From the app's first passed check until the last of the balancers had the node in rotation. */
+  /** The time from the app's first passed check until every balancer had the node in rotation. */
   readonly readyToAppliedByAll: Spread;
 }
 
@@ -44,7 +44,7 @@ const SINCE_READY = [
   'the first response is complete',
 ];
 
-/** Where the time goes that a node takes to come. A join whose logs do not have all of it is left out. */
+/** Breaks down the join time by stage. Joins with incomplete logs are omitted. */
 export function stagesOf(joins: readonly JoinLogs[], seen: ReadonlyMap<string, NodeSeen>): Stages {
   const times = joins.flatMap((logs) => timesOf(logs, seen.get(logs.join.node)) ?? []);
   return {
@@ -61,7 +61,7 @@ export function stagesOf(joins: readonly JoinLogs[], seen: ReadonlyMap<string, N
   };
 }
 
-/** @param times of each join: its beginning, and the end of each stage */
+/** @param times for each join, its start time followed by the end time of each stage */
 function stages(names: readonly string[], times: readonly (readonly number[])[]): Stage[] {
   const durations = names.map((_, stage) => times.map((ends) => (ends[stage + 1] ?? 0) - (ends[stage] ?? 0)));
   const all = sum(durations.flat());
@@ -71,7 +71,7 @@ function stages(names: readonly string[], times: readonly (readonly number[])[])
   });
 }
 
-/** When a node had come how far, in ms since the epoch. */
+/** Returns when a node completed each stage, in ms since the epoch. */
 function timesOf({ join, startedAt, log, balancerLogs }: JoinLogs, seen: NodeSeen | undefined) {
   const loggedAt = (msg: string) => timeOf(log.find((line) => line['msg'] === msg));
   const [started, connected, joined] = ['started', 'connected to the Serf agent', 'joined the cluster'].map(
@@ -80,7 +80,7 @@ function timesOf({ join, startedAt, log, balancerLogs }: JoinLogs, seen: NodeSee
   const entries = balancerLogs.flatMap((lines) => entryIn(lines, join.node) ?? []);
   const [first, ...others] = entries.sort((one, other) => one.applied - other.applied);
   const { from, readyAt: ready } = join;
-  // The log of a balancer's handler that was killed meanwhile lacks some of it.
+  // Entries can be missing if a balancer's handler was killed during the join.
   if (!seen || !ready || !started || !connected || !joined || !first || entries.length < balancerLogs.length)
     return;
   const { firstSent, firstEnd } = seen;
@@ -91,7 +91,7 @@ function timesOf({ join, startedAt, log, balancerLogs }: JoinLogs, seen: NodeSee
     first.seen,
     first.planned,
     first.applied,
-    // It may have been sent before, and have waited in HAProxy.
+    // The request may have been sent earlier and queued in HAProxy.
     firstSent,
     firstEnd,
   ]);
@@ -104,13 +104,13 @@ function timesOf({ join, startedAt, log, balancerLogs }: JoinLogs, seen: NodeSee
   };
 }
 
-/** What a node does side by side may be done in another order than the stages have: each ends no earlier than those before. */
+/** Makes the timestamps monotonic, because concurrent stages can finish out of order. */
 function inOrder(times: readonly number[]): number[] {
   const last = times.at(-1) ?? 0;
   return times.map((_, index) => Math.max(...times.slice(0, index + 1).map((time) => Math.min(time, last))));
 }
 
-/** How a balancer came to have the node in rotation for the first time. */
+/** Returns when a balancer saw, planned and applied the node's first entry into rotation. */
 function entryIn(lines: readonly LogLine[], node: string) {
   const own = lines.filter(({ member }) => member === node);
   const isReading = ({ msg }: LogLine) => msg === 'membership';

@@ -7,14 +7,14 @@ import { type JoinLogs, type Stages, stagesOf } from './stages.ts';
 import { nodesSeen, type Timings, timingsOf } from './timings.ts';
 import { isUnder, overlaps, type Window } from './window.ts';
 
-/** Of a hundred joins or fewer the slowest alone is the p99: what it met must be seen. */
+/** With fewer than 100 joins, the slowest one determines the p99, so the report shows what overlapped with it. */
 const SLOW_JOINS_MAX = 3;
 
-/** What became of some requests. */
+/** Counts of retried and lost requests. */
 interface Fates {
-  /** Sent again by the client, as its connection broke or was refused, and then answered right. */
+  /** Requests that succeeded when the client retried them after a broken or refused connection. */
   readonly repeated: number;
-  /** Lost, and safe to send again (RFC 9110, 9.2.2). */
+  /** Lost requests with an idempotent method (RFC 9110, 9.2.2). */
   readonly lostIdempotent: number;
   readonly lostOther: number;
 }
@@ -28,46 +28,46 @@ export interface KindRow extends Fates {
 export interface DisturbanceRow extends Fates {
   readonly what: Disturbance;
   readonly count: number;
-  /** Requests under way at some time between its beginning and its end. */
+  /** The number of requests in flight at any time during these disturbances. */
   readonly requests: number;
 }
 
-/** A disturbance that did not come to its end, as a node did not come (back) into service. */
+/** A disturbance that did not complete, for example because a node never entered rotation. */
 export interface Failure {
   readonly what: Disturbance;
   readonly why: string;
 }
 
-/** A node that took long from its app's first passed check to its first answer. */
+/** A join with a long delay between the app's first passed check and its first response. */
 export interface SlowJoin {
   readonly node: string;
   readonly ms: number;
-  /** What else went on between the two. */
+  /** The other disturbances during that delay. */
   readonly beside: readonly Window[];
 }
 
-/** What a run has seen besides its requests. */
+/** The observations of a run, other than its requests. */
 export interface Observed {
-  /** How many balancers the clients know. */
+  /** The number of balancers that clients use. */
   readonly balancers: number;
   readonly windows: readonly Window[];
   readonly failures: readonly Failure[];
-  /** From `docker run` to the first answer of the app by itself, in ms. */
+  /** The times from `docker run` to the app's first response in a plain container, in ms. */
   readonly plainRuns: readonly number[];
   readonly joins: readonly JoinLogs[];
   readonly lag: Lag;
-  /** Of HAProxy, as its handlers count them. */
+  /** The number of HAProxy reloads that the handlers logged. */
   readonly reloads: number;
 }
 
-/** What a run came to. */
+/** The results of a run. */
 export interface Summary {
   readonly balancers: number;
   readonly kinds: readonly KindRow[];
   readonly disturbances: readonly DisturbanceRow[];
-  /** Every request that was not simply answered right. */
+  /** All lost or retried requests. */
   readonly harmed: readonly Harmed[];
-  /** Those of them that nothing excuses. */
+  /** The subset of `harmed` that was avoidable. */
   readonly broken: readonly Harmed[];
   readonly failures: readonly Failure[];
   readonly measures: Readonly<Record<keyof Timings | 'plainRunToFirstAnswer', Spread>>;
@@ -102,7 +102,7 @@ export function summarise(ledger: Ledger, observed: Observed): Summary {
   };
 }
 
-/** Whether everything is as promised. */
+/** Whether the run met all guarantees. */
 export function isKept({ broken, failures, reloads }: Summary): boolean {
   return broken.length === 0 && failures.length === 0 && reloads.count <= reloads.expected;
 }
@@ -119,7 +119,7 @@ function kindRows(ledger: Ledger): KindRow[] {
   });
 }
 
-/** What became of the requests that were under way during each kind of disturbance that there was. */
+/** Counts the outcomes of the requests in flight during each kind of disturbance that occurred. */
 export function disturbanceRows(
   records: Iterable<RequestRecord>,
   windows: readonly Window[],
@@ -130,7 +130,7 @@ export function disturbanceRows(
     if (own.length === 0) return [];
     let requests = 0;
     for (const record of records) if (own.some((window) => isUnder(window, record))) requests += 1;
-    // What one kill excuses is no loss of a join that went on meanwhile.
+    // A loss caused by a kill must not also count against a concurrent join.
     const met = harmed.filter(({ during, excuse }) =>
       (excuse ? [excuse] : during).some((window) => window.what === what),
     );
@@ -144,7 +144,7 @@ function fatesOf(harmed: readonly RequestRecord[]): Fates {
   return { repeated: harmed.length - lost.length, lostIdempotent, lostOther: lost.length - lostIdempotent };
 }
 
-/** The slowest first; a node that never answered is not among them. */
+/** Returns the joins, slowest first. Nodes that never responded are omitted. */
 function slowestJoins(records: Iterable<RequestRecord>, windows: readonly Window[]): SlowJoin[] {
   const seen = nodesSeen(records);
   return windows

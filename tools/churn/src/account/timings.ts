@@ -1,17 +1,17 @@
 import type { RequestRecord } from '../load/record.ts';
 import type { Window } from './window.ts';
 
-/** What clients saw of a node, in ms since the epoch. */
+/** The timestamps of a node's traffic as clients observed it, in ms since the epoch. */
 export interface NodeSeen {
-  /** The end of its first answer. */
+  /** When its first response was complete. */
   readonly firstEnd: number;
-  /** When the request was sent that it answers. */
+  /** When the request for that response was sent. */
   readonly firstSent: number;
-  /** When the last request was sent that it answered. */
+  /** When the last request that it served was sent. */
   readonly lastSent: number;
 }
 
-/** Every node that answered, by its name. */
+/** Returns every node that responded, keyed by name. */
 export function nodesSeen(records: Iterable<RequestRecord>): ReadonlyMap<string, NodeSeen> {
   const seen = new Map<string, NodeSeen>();
   for (const { node, sentAt, endedAt } of records) {
@@ -28,15 +28,15 @@ export function nodesSeen(records: Iterable<RequestRecord>): ReadonlyMap<string,
   return seen;
 }
 
-/** How quick a cluster was each time, as its clients saw it, in ms; NaN where a node never answered. */
+/** The duration of each join and stop as clients observed it, in ms; NaN if a node never responded. */
 export interface Timings {
-  /** From `docker run` to the first answer of the new node, through whichever balancer. */
+  /** From `docker run` to the new node's first response through any balancer. */
   readonly runToFirstAnswer: readonly number[];
-  /** From the app's first passed check, the time until its turn among the servers included. */
+  /** From the app's first passed check to its first response, including the wait for its turn in the rotation. */
   readonly readyToFirstAnswer: readonly number[];
-  /** From `docker stop` to the last request that was sent to the node; 0 where none was. */
+  /** From `docker stop` to the last request that was sent to the node; 0 if none followed the stop. */
   readonly stopToLastRequest: readonly number[];
-  /** From `docker stop` to the end of the container. */
+  /** From `docker stop` until the container exits. */
   readonly stopToEnd: readonly number[];
 }
 

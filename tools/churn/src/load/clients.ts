@@ -7,26 +7,28 @@ import { between, type Random } from '../random.ts';
 import { type Answered, BrokenExchange, exchange, LIMIT_MS } from './exchange.ts';
 import { KINDS, type Kind, type RequestRecord } from './record.ts';
 
-/** An answer that came whole and is not the right one. */
-class WrongAnswer extends Error {}
+/** The response was complete but incorrect. */
+class WrongResponse extends Error {}
 
-/** What there is to send a request with. */
 interface Client {
   readonly url: string;
   readonly random: Random;
-  /** Connections that are kept. */
+  /** The pool of keep-alive connections. */
   readonly agent: Agent;
-  /** Name -> value. */
   readonly cookies: Map<string, string>;
 }
 
 const STICKY_CLIENTS = 20;
-/** Shorter than HAProxy keeps an idle connection, so that this side closes first and no request meets a closing one. */
+/**
+ * Shorter than HAProxy's keep-alive timeout, so that the client closes first and never reuses a closing
+ * connection.
+ */
 const IDLE_MS = 2_000;
 
 /**
- * Sends requests of every kind and checks what comes back. Each request is a client's own, except that the sticky ones come
- * from a few clients; a client's first address is the one at its number's place.
+ * Sends requests of every kind and validates the responses. Each request simulates a new client, except for
+ * sticky requests, which share a small pool of clients. A client's number selects the URL that it tries
+ * first.
  */
 export class Clients {
   readonly #urls: readonly [string, ...string[]];
@@ -39,7 +41,7 @@ export class Clients {
     this.#random = random;
   }
 
-  /** Sends one request to its end. Never rejects. */
+  /** Sends one request, including retries, and returns its outcome. It never rejects. */
   async send(id: number, kind: Kind): Promise<RequestRecord> {
     const sentAt = Date.now();
     const number = kind === 'sticky' ? between(this.#random, 0, STICKY_CLIENTS - 1) : id;
@@ -63,7 +65,8 @@ export class Clients {
         return ended('right', { ...(node !== undefined && { node }) });
       } catch (error) {
         const why = error instanceof Error ? error.message : String(error);
-        // Once round the addresses, and the first once more: the last may have met something else.
+        // Try each URL once and then the first again, because the last attempt may have hit another
+        // disturbance.
         const mayRepeat =
           KINDS[kind].repeatable && error instanceof BrokenExchange && repeated.length < this.#urls.length;
         if (!mayRepeat) return ended('lost', { why });
@@ -77,31 +80,31 @@ export class Clients {
   }
 }
 
-/** How each kind is sent and checked. They return the node that answered, where the answer says so. */
+/** Sends and validates each kind of request. Returns the node's name if the response includes it. */
 const SEND: Record<Kind, (client: Client) => Promise<string | undefined>> = {
   get: async ({ url, agent }) => hostIn(await exchange(url, { agent })),
   'get-fresh': async ({ url }) => hostIn(await exchange(url)),
   async sticky({ url, agent, cookies }) {
     const cookie = [...cookies].map(([name, value]) => `${name}=${value}`).join('; ');
-    const answer = await exchange(url, { agent, headers: cookie === '' ? {} : { cookie } });
-    for (const given of answer.headers['set-cookie'] ?? []) {
+    const response = await exchange(url, { agent, headers: cookie === '' ? {} : { cookie } });
+    for (const given of response.headers['set-cookie'] ?? []) {
       const [, name, value] = /^([^=;]*)=([^;]*)/.exec(given) ?? [];
       if (name !== undefined && value !== undefined) cookies.set(name, value);
     }
-    return hostIn(answer);
+    return hostIn(response);
   },
   slow: async ({ url, random }) => hostIn(await exchange(`${url}/slow?ms=${between(random, 100, 1_500)}`)),
   async download({ url, random }) {
     const bytes = between(random, 1_000_000, 4_000_000);
     const { body } = expectOk(await exchange(`${url}/download?bytes=${bytes}`));
-    if (body.length !== bytes) throw new WrongAnswer(`${body.length} bytes instead of ${bytes}`);
+    if (body.length !== bytes) throw new WrongResponse(`${body.length} bytes instead of ${bytes}`);
     return undefined;
   },
   async events({ url, random }) {
     const count = between(random, 3, 12);
     const { body } = expectOk(await exchange(`${url}/events?count=${count}`));
     const events = [...body.toString('utf8').matchAll(/^data: (.*)$/gm)];
-    if (events.length !== count) throw new WrongAnswer(`${events.length} events instead of ${count}`);
+    if (events.length !== count) throw new WrongResponse(`${events.length} events instead of ${count}`);
     return undefined;
   },
   post: ({ url, random, agent }) => post(url, bytesOf(random, between(random, 1, 64 * 1024)), agent),
@@ -129,7 +132,7 @@ const SEND: Record<Kind, (client: Client) => Promise<string | undefined>> = {
         socket.send(OPCODE.text, Buffer.from(text));
         const echo = await socket.receive();
         if (echo?.opcode !== OPCODE.text) throw new BrokenExchange(`closed after ${count} messages`);
-        if (echo.payload.toString() !== text) throw new WrongAnswer(`the echo of message ${count} differs`);
+        if (echo.payload.toString() !== text) throw new WrongResponse(`the echo of message ${count} differs`);
         await pause(200);
       }
       socket.send(OPCODE.close, Buffer.alloc(0));
@@ -145,31 +148,31 @@ async function post(url: string, body: Buffer, agent?: Agent): Promise<string> {
   return expectEcho(await exchange(`${url}/echo`, { method: 'POST', body, ...(agent && { agent }) }), body);
 }
 
-function expectOk(answer: Answered): Answered {
-  if (answer.status !== 200) throw new WrongAnswer(`status ${answer.status}`);
-  return answer;
+function expectOk(response: Answered): Answered {
+  if (response.status !== 200) throw new WrongResponse(`status ${response.status}`);
+  return response;
 }
 
-function hostIn(answer: Answered): string {
-  const { host } = jsonIn(answer);
-  if (typeof host !== 'string') throw new WrongAnswer('a response without a host');
+function hostIn(response: Answered): string {
+  const { host } = jsonIn(response);
+  if (typeof host !== 'string') throw new WrongResponse('a response without a host');
   return host;
 }
 
-function expectEcho(answer: Answered, body: Buffer): string {
-  const { bytes, sha256 } = jsonIn(answer);
+function expectEcho(response: Answered, body: Buffer): string {
+  const { bytes, sha256 } = jsonIn(response);
   if (bytes !== body.length || sha256 !== createHash('sha256').update(body).digest('hex')) {
-    throw new WrongAnswer(`the body differs: ${bytes} of ${body.length} bytes arrived`);
+    throw new WrongResponse(`the body differs: ${bytes} of ${body.length} bytes arrived`);
   }
-  return hostIn(answer);
+  return hostIn(response);
 }
 
-function jsonIn(answer: Answered): Record<string, unknown> {
-  const text = expectOk(answer).body.toString('utf8');
+function jsonIn(response: Answered): Record<string, unknown> {
+  const text = expectOk(response).body.toString('utf8');
   try {
     return JSON.parse(text);
   } catch (cause) {
-    throw new WrongAnswer(`expected JSON, got "${text.slice(0, 60)}"`, { cause });
+    throw new WrongResponse(`expected JSON, got "${text.slice(0, 60)}"`, { cause });
   }
 }
 

@@ -5,7 +5,7 @@ export interface ExchangeOptions {
   readonly method?: string;
   readonly headers?: Record<string, string>;
   readonly body?: Buffer | Readable;
-  /** Connections that are kept. Absent: a connection of its own. */
+  /** The pool of keep-alive connections. Default: a new connection. */
   readonly agent?: Agent;
 }
 
@@ -15,14 +15,14 @@ export interface Answered {
   readonly body: Buffer;
 }
 
-/** The most that an exchange may take, in ms: far above any answer that is merely slow. */
+/** The timeout for an exchange, which is far longer than any slow response. */
 export const LIMIT_MS = 60_000;
 
-/** The connection broke or stayed silent: there is no whole answer. */
+/** The connection failed or timed out before the response was complete. */
 export class BrokenExchange extends Error {
   override readonly name = 'BrokenExchange';
 }
-/** One HTTP exchange. @throws BrokenExchange when there is no whole answer */
+/** Sends one HTTP request. @throws BrokenExchange if there is no complete response */
 export function exchange(url: string, options: ExchangeOptions = {}): Promise<Answered> {
   const { method = 'GET', headers, body, agent } = options;
   return new Promise((resolve, reject) => {

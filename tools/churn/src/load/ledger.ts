@@ -1,6 +1,6 @@
 import { isHarmed, type RequestRecord } from './record.ts';
 
-/** Every request that has ended, in that order. */
+/** All finished requests, in order of completion. */
 export class Ledger implements Iterable<RequestRecord> {
   readonly #records: RequestRecord[] = [];
 
@@ -12,7 +12,7 @@ export class Ledger implements Iterable<RequestRecord> {
     for (const record of records) this.#records.push(record);
   }
 
-  /** What was not simply answered right: lost, or sent twice. */
+  /** Returns the lost and retried requests. */
   harmed(): RequestRecord[] {
     return this.#records.filter(isHarmed);
   }

@@ -14,28 +14,28 @@ export interface LoadResult {
   readonly lag: Lag;
 }
 
-/** The sender at work, wherever that is. */
+/** A running sender process, on this machine or in a container. */
 interface Sender {
-  /** Its end stops the sender, which then ends when everything in flight has. */
+  /** Closing this stream stops the sender, which exits once all requests in flight have finished. */
   readonly input: Writable;
-  /** The lines that it prints. Fails with its errors when it dies. */
+  /** The lines of stdout. If the sender crashes, iteration throws an error with its stderr. */
   readonly output: AsyncIterable<string>;
 }
 
-/** Requests to a cluster on a schedule, each of them accounted for. */
+/** A load generator that sends requests at a fixed rate and records each outcome. */
 export class Load {
-  /** What has ended so far. */
+  /** The requests that have finished so far. */
   readonly ledger = new Ledger();
-  /** Resolves after `stop()`; rejects when the load dies, whenever that is. */
+  /** Resolves after `stop()`, or rejects as soon as the sender crashes. */
   readonly result: Promise<LoadResult>;
   readonly #sender: Sender;
 
-  /** From this machine, to published ports or whatever else it reaches. */
+  /** Sends requests from this machine, for example to published ports. */
   static async start(options: LoadOptions): Promise<Load> {
     return new Load(senderHere(await argumentsFor(options)));
   }
 
-  /** From within a cluster's network, to its containers' own addresses. */
+  /** Sends requests from inside a cluster's network, to container addresses. */
   static async startInside(cluster: Pick<Cluster, 'stage' | 'network'>, options: LoadOptions): Promise<Load> {
     return new Load(await senderInside(cluster, await argumentsFor(options)));
   }
@@ -43,11 +43,11 @@ export class Load {
   private constructor(sender: Sender) {
     this.#sender = sender;
     this.result = this.#follow();
-    // Whoever stops the load gets the error; until then it must not end the process.
+    // Prevent an unhandled rejection. `stop()` reports the error.
     this.result.catch(() => undefined);
   }
 
-  /** Sends no more and resolves when everything in flight has ended. May be called again. */
+  /** Stops sending and waits for the requests in flight. It is idempotent. */
   async stop(): Promise<LoadResult> {
     this.#sender.input.end();
     return await this.result;
@@ -63,7 +63,7 @@ export class Load {
   }
 }
 
-/** Of `node`. */
+/** Returns the `node` arguments that run the sender. */
 async function argumentsFor(options: LoadOptions): Promise<string[]> {
   const code = await programCode('@rollcall/churn/sender');
   return ['--input-type=module', '--eval', code, JSON.stringify(options)];
@@ -71,7 +71,7 @@ async function argumentsFor(options: LoadOptions): Promise<string[]> {
 
 function senderHere(args: readonly string[]): Sender {
   const child = spawn(process.execPath, args);
-  // It may have ended before it is stopped.
+  // The sender may exit before its stdin is closed.
   child.stdin.on('error', () => {});
   const output = async function* () {
     const ended = once(child, 'exit');
@@ -86,7 +86,7 @@ async function senderInside(
   { stage, network }: Pick<Cluster, 'stage' | 'network'>,
   args: readonly string[],
 ): Promise<Sender> {
-  // The image has Node, and is there wherever a cluster is.
+  // This image contains Node, and is available wherever a test cluster runs.
   const image = 'rollcall/webapp';
   const cmd = ['node', ...args];
   const container = await stage.create({ image, cmd, network, healthCheck: 'never', attachable: true });

@@ -1,73 +1,69 @@
-/** The kinds of requests: what each shows that the others do not, and how often it is sent, relative to the others. */
+/** The kinds of requests, with their relative frequency and whether a client may retry them. */
 export const KINDS = {
-  /** A short answer over connections that are kept. */
+  /** A short response over a keep-alive connection. */
   get: { repeatable: true, share: 30 },
-  /** A short answer over a connection of its own. */
+  /** A short response over a new connection. */
   'get-fresh': { repeatable: true, share: 15 },
-  /** A client with a cookie, which goes back to the same node as long as that serves. */
+  /** A sticky session, whose cookie selects the same node while that node is in rotation. */
   sticky: { repeatable: true, share: 15 },
-  /** An answer that is a long time coming. */
+  /** A delayed response. */
   slow: { repeatable: true, share: 5 },
-  /** Megabytes, checked by their number. */
+  /** A response of several megabytes, validated by its length. */
   download: { repeatable: true, share: 1 },
-  /** Server-sent events: an answer that comes bit by bit. */
+  /** A streamed response with server-sent events. */
   events: { repeatable: true, share: 2 },
-  /** A body, checked by its hash, over connections that are kept. */
+  /** A request body over a keep-alive connection, validated by its hash. */
   post: { repeatable: false, share: 18 },
-  /** A body, checked by its hash, over a connection of its own. */
+  /** A request body over a new connection, validated by its hash. */
   'post-fresh': { repeatable: false, share: 10 },
-  /** A body that is sent bit by bit. */
+  /** A slowly streamed request body. */
   upload: { repeatable: false, share: 2 },
-  /** Some messages there and back, then a proper close. */
+  /** A few echoed messages, followed by a closing handshake. */
   websocket: { repeatable: false, share: 2 },
 } as const;
 
 export type Kind = keyof typeof KINDS;
 export const kinds = Object.keys(KINDS) as Kind[];
 
-/** One request, accounted for. All times are in ms since the epoch. */
+/** The outcome of one request. All times are in ms since the epoch. */
 export interface RequestRecord {
   readonly id: number;
   readonly kind: Kind;
   readonly sentAt: number;
   readonly endedAt: number;
-  /** Answered right; or not at all, not whole, or wrong: lost. */
+  /** A request is `lost` if its response is missing, incomplete or incorrect. */
   readonly outcome: 'right' | 'lost';
-  /** Why it is lost. */
+  /** The error of a lost request. */
   readonly why?: string;
   /**
-   * Why it was sent again: its connection broke or was refused, and its method allows every HTTP client to repeat it
-   * (RFC 9110, 9.2.2). `outcome` is that of the last time.
+   * The errors that caused retries. Any HTTP client may retry an idempotent request after a broken or refused
+   * connection (RFC 9110, 9.2.2). `outcome` describes the last attempt.
    */
   readonly repeated?: string;
-  /** Of a harmed one: the address that it was sent to first, as in `urls`. */
+  /** For a lost or retried request, the entry of `urls` that was tried first. */
   readonly to?: string;
-  /** The node that answered, where the answer says so. */
+  /** The node that responded, if the response identifies it. */
   readonly node?: string;
 }
 
-/** Not simply answered right: lost, or sent again. */
+/** Whether a request was lost or retried. */
 export function isHarmed({ outcome, repeated }: RequestRecord): boolean {
   return outcome === 'lost' || repeated !== undefined;
 }
 
-/** How well the schedule was kept: from when a request was due to when it was sent, in ms. */
+/** The delay between a request's scheduled and actual send time, in ms. */
 export interface Lag {
   readonly p99: number;
   readonly max: number;
 }
 
-/** What the load is to do. */
 export interface LoadOptions {
-  /**
-   * Where to send: one or more balancers. Every client knows them all; the first that it tries is another one for each
-   * client in turn.
-   */
+  /** The URLs of the balancers. Clients pick their first URL round-robin, and fail over to the others. */
   readonly urls: readonly [string, ...string[]];
-  /** Requests per second, sent on schedule whether earlier ones are answered or not. */
+  /** Requests per second, sent on schedule without waiting for earlier responses. */
   readonly rate: number;
   readonly seed: number;
-  /** How often each kind is sent, relative to the others; one that is left out is not sent. Default: as `KINDS` says. */
+  /** The relative frequency of each kind. Omitted kinds are not sent. Default: the shares in `KINDS`. */
   readonly mix?: Partial<Record<Kind, number>>;
 }
 

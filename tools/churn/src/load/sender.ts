@@ -1,8 +1,9 @@
 /**
- * The program that sends the requests, in a process of its own so that no other work delays it. Open loop: a request is
- * due at its time, whatever became of the ones before (a client that waits for answers sends less just when it hurts).
- *
- * Its last argument is `LoadOptions` as JSON. The end of its input stops it, and so does the end of whoever started it.
+ * The load generator, which runs in a separate process so that no other work delays it. It is open-loop:
+ * requests are sent on schedule, because a client that waits for responses would reduce the load exactly when
+ * the cluster is struggling.
+ * Its last argument is `LoadOptions` as JSON. It stops when stdin closes, which includes the exit of its
+ * parent.
  */
 import { once } from 'node:events';
 import { createHistogram } from 'node:perf_hooks';
@@ -22,10 +23,10 @@ const REPORT_EVERY_MS = 250;
 const { urls, rate, seed, mix }: LoadOptions = JSON.parse(process.argv.at(-1) ?? '');
 const shares = kinds.flatMap((kind) => Array<Kind>(mix ? (mix[kind] ?? 0) : KINDS[kind].share).fill(kind));
 if (shares.length === 0) throw new RangeError('the request mix is empty');
-// Two sequences: what is sent must not depend on when answers come.
+// Separate generators keep the sequence of request kinds independent of response timing.
 const [forKinds, forContents]: [Random, Random] = [seeded(seed), seeded(seed + 1)];
 const clients = new Clients(urls, forContents);
-/** µs. */
+/** The send delays, in µs. */
 const lag = createHistogram();
 const inFlight = new Set<Promise<void>>();
 let records: RequestRecord[] = [];

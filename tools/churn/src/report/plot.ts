@@ -1,4 +1,4 @@
-/** Lines over a common axis. */
+/** A line chart. */
 export interface Plot {
   readonly title: string;
   readonly x: Axis;
@@ -7,14 +7,14 @@ export interface Plot {
 }
 
 export interface Axis {
-  /** Empty: the axis has no numbers either. */
+  /** An empty label on the y axis also hides its tick labels. */
   readonly label: string;
   readonly scale: 'linear' | 'log';
 }
 
 export interface Line {
   readonly name: string;
-  /** One without a place on the axes interrupts the line. The text is shown under the pointer. */
+  /** A point that cannot be plotted, such as NaN, breaks the line. The text is a tooltip. */
   readonly points: readonly (readonly [x: number, y: number, text?: string])[];
 }
 
@@ -25,7 +25,7 @@ const COLOURS = ['#2f7d4f', '#c0262d', '#355f9e', '#c07a1f', '#a03a6b', '#666666
 /** More points than these cannot be distinguished. */
 const DOTS_MAX = 50;
 
-/** Plots as one SVG, one below the other. */
+/** Renders the plots as one SVG, stacked vertically. */
 export function plotSvg(...plots: readonly Plot[]): string {
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" width="${WIDTH}" height="${HEIGHT * plots.length}" font-family="sans-serif" font-size="12">`,
@@ -83,7 +83,7 @@ function shapes({ title, x, y, lines }: Plot): string[] {
 
 const isOn = (axis: Axis, value: number) => Number.isFinite(value) && (axis.scale === 'linear' || value > 0);
 
-/** @returns round numbers along an axis, and where a value lies on it */
+/** @returns the ticks of an axis, and a function that maps a value to its coordinate */
 function scaleOf({ scale }: Axis, values: readonly number[], from: number, to: number) {
   const place = scale === 'log' ? Math.log10 : (value: number) => value;
   const ticks = scale === 'log' ? powersAround(values) : stepsAround(values);
@@ -98,7 +98,7 @@ function powersAround(values: readonly number[]): number[] {
   return Array.from({ length: high - low + 1 }, (_, index) => 10 ** (low + index));
 }
 
-/** From zero, by a step of 1, 2 or 5 times a power of ten. */
+/** Returns ticks from zero, in steps of 1, 2 or 5 times a power of ten. */
 function stepsAround(values: readonly number[]): number[] {
   const most = Math.max(...values, 1);
   const power = 10 ** Math.floor(Math.log10(most));

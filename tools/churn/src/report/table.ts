@@ -1,13 +1,13 @@
-/** Cells are shown as they are; numbers are rounded by whoever makes the table. */
+/** Cells are printed unchanged, so the caller must round numbers. */
 export interface Table {
   readonly title?: string;
   readonly columns: readonly string[];
   readonly rows: readonly (readonly (string | number)[])[];
-  /** What a reader has to know to trust it. */
+  /** The method and caveats, printed below the table. */
   readonly note?: string;
 }
 
-/** As Markdown that can be read in a terminal, too: the first column to the left, all others to the right. */
+/** Formats a table as padded Markdown. The first column is left-aligned, and the others are right-aligned. */
 export function markdownTable({ columns, rows, note }: Table): string {
   const cells = [columns, ...rows].map((row) => row.map((cell) => String(cell).replaceAll('|', '\\|')));
   const widths = columns.map((_, column) => Math.max(3, ...cells.map((row) => row[column]?.length ?? 0)));
