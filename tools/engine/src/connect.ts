@@ -7,9 +7,8 @@ import { privateEngineStatus, startPrivateEngine } from './private-engine/privat
 export type Engine = FoundEngine;
 
 /**
- * Connects to the engine that DOCKER_HOST or the Docker context names. Without either, to the first that answers: this
- * workspace's private engine, then Docker's usual sockets, then Podman's.
- *
+ * Connects to the engine that DOCKER_HOST or the Docker context specifies. Otherwise, it uses the first one
+ * that responds: this workspace's private engine, then Docker's default sockets, then Podman's.
  * @throws EngineError HOST_INVALID, HOST_UNREACHABLE, NO_ENGINE
  */
 export async function connectEngine({ workspace }: { workspace: string }): Promise<Engine> {
@@ -24,7 +23,7 @@ export async function connectEngine({ workspace }: { workspace: string }): Promi
   }
 }
 
-/** A dockerd without its containerd answers, but cannot start a container. */
+/** Checks both daemons, because dockerd responds without containerd but cannot start containers. */
 async function runningPrivateEngine(workspace: string): Promise<string | undefined> {
   if (!existsSync(identityOf(workspace).hostFile)) return undefined;
   const { state, host } = await privateEngineStatus({ workspace });
@@ -32,10 +31,10 @@ async function runningPrivateEngine(workspace: string): Promise<string | undefin
 }
 
 /**
- * As `connectEngine`, but first starts the private engine in `<workspace>/.rollcall/engine/` if there is a stopped one,
- * or no engine answers. Needs root; on Debian and Ubuntu it installs missing packages with apt.
- *
- * @throws EngineError HOST_INVALID, HOST_UNREACHABLE and what `startPrivateEngine` throws
+ * Like `connectEngine`, but first starts the private engine in `<workspace>/.rollcall/engine/` if it is
+ * stopped, or if no engine responds. That requires root. On Debian and Ubuntu, missing packages are installed
+ * with apt.
+ * @throws EngineError HOST_INVALID, HOST_UNREACHABLE and the errors of `startPrivateEngine`
  */
 export async function ensureEngine(options: {
   workspace: string;
@@ -54,7 +53,7 @@ export async function ensureEngine(options: {
   return await connectEngine(options);
 }
 
-/** Such as after a reboot: the private engine has the images, which another engine lacks. */
+/** Restarts a stopped private engine, for example after a reboot, because other engines lack its images. */
 async function restartPrivateEngine(options: Parameters<typeof ensureEngine>[0]): Promise<void> {
   const { state } = await privateEngineStatus(options);
   if (state === 'absent' || state === 'running') return;

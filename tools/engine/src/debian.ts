@@ -11,8 +11,7 @@ const NEED = { what: 'a Debian image built from Debian packages', otherwise: ano
 const PACKAGES = { mmdebstrap: 'mmdebstrap', [keyring]: 'debian-archive-keyring' };
 
 /**
- * As `ensureDebian` of @rollcall/images, but on Debian and Ubuntu it installs what it makes the image with.
- *
+ * Like `ensureDebian` in @rollcall/images, but installs the required build tools on Debian and Ubuntu.
  * @throws ImageError DEBIAN_FAILED
  * @throws EngineError UNSUPPORTED_MACHINE, INSTALL_FAILED
  */

@@ -1,4 +1,4 @@
-/** Every code an `EngineError` can have; README.md says what each means and what to do. */
+/** All `EngineError` codes. README.md documents their causes and remedies. */
 export const engineErrorCodes = [
   'NO_ENGINE',
   'HOST_INVALID',
@@ -14,7 +14,7 @@ export const engineErrorCodes = [
 
 export type EngineErrorCode = (typeof engineErrorCodes)[number];
 
-/** The error of this package: `code` is for programs, `message` for people. */
+/** An error with a machine-readable `code` and a human-readable `message`. */
 export class EngineError extends Error {
   readonly code: EngineErrorCode;
 

@@ -5,11 +5,11 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { EngineError } from './errors.ts';
 import { hasCommand, type Outcome, run } from './run.ts';
 
-/** A command, or the absolute path of another file -> the package of Debian and Ubuntu that has it. */
+/** Maps a command or an absolute file path to the Debian and Ubuntu package that provides it. */
 type PackageOf = Readonly<Record<string, string>>;
 
 /** `DPkg::Lock::Timeout` does not wait for the lock of apt's lists. */
-const lockLimitMs = 10 * 60_000;
+const lockTimeoutMs = 10 * 60_000;
 const lockPauseMs = 3_000;
 const lastLines = 15;
 
@@ -22,8 +22,8 @@ export interface Need {
 export const anotherEngine = 'start Docker or Podman yourself, or set DOCKER_HOST';
 
 /**
- * Installs the packages of what is missing (and `extra` packages along with them).
- * @throws EngineError UNSUPPORTED_MACHINE where this machine has no apt or this user may not use it, INSTALL_FAILED.
+ * Installs the packages for missing commands and files. If any are missing, it also installs `extra`.
+ * @throws EngineError UNSUPPORTED_MACHINE if apt is unavailable to this user, INSTALL_FAILED
  */
 export async function installMissing(
   need: Need,
@@ -37,7 +37,7 @@ export async function installMissing(
   }
   if (missing.length === 0) return;
   const packages = [...new Set([...missing, ...extra])];
-  await refuseWhereImpossible(need, packages);
+  await requireInstallable(need, packages);
   progress(`Installing ${packages.join(', ')} with apt`);
   const install = ['install', '--yes', '--no-install-recommends', ...packages];
   let outcome = await apt(install, progress);
@@ -57,7 +57,7 @@ export async function installMissing(
   );
 }
 
-async function refuseWhereImpossible({ what, otherwise }: Need, packages: readonly string[]): Promise<void> {
+async function requireInstallable({ what, otherwise }: Need, packages: readonly string[]): Promise<void> {
   const release = await readFile('/etc/os-release', 'utf8').catch(() => '');
   if (canInstall({ release, hasApt: await hasCommand('apt-get'), uid: process.getuid?.() })) return;
   throw new EngineError(
@@ -73,8 +73,8 @@ export function canInstall(machine: { release: string; hasApt: boolean; uid: num
 }
 
 async function apt(args: readonly string[], progress: (line: string) => void): Promise<Outcome> {
-  const end = performance.now() + lockLimitMs;
-  const options = ['-q', '-o', `DPkg::Lock::Timeout=${lockLimitMs / 1000}`, '-o', 'Dpkg::Use-Pty=0'];
+  const end = performance.now() + lockTimeoutMs;
+  const options = ['-q', '-o', `DPkg::Lock::Timeout=${lockTimeoutMs / 1000}`, '-o', 'Dpkg::Use-Pty=0'];
   for (;;) {
     const outcome = await run('apt-get', [...options, ...args], {
       env: { DEBIAN_FRONTEND: 'noninteractive', NEEDRESTART_MODE: 'a' },

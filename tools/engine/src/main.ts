@@ -19,7 +19,7 @@ Exit codes: 0 success; 1 failure; 3 no engine is responding (status); 64 unknown
 
 const exitCodes = { failed: 1, noEngine: 3, usage: 64 };
 
-// The same path from src/ and dist/.
+// This relative path works from both src/ and dist/.
 const workspace = resolve(import.meta.dirname, '../../..');
 
 const commands: Record<string, () => Promise<void>> = {
@@ -48,7 +48,7 @@ async function status(): Promise<void> {
   }
 }
 
-/** Writes to stderr, as stdout is for the shell. */
+/** Writes to stderr, because the shell evaluates stdout. */
 function say(line: string): void {
   console.error(line);
 }

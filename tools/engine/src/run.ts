@@ -30,13 +30,13 @@ async function isExecutable(file: string): Promise<boolean> {
 }
 
 export interface Outcome {
-  /** The exit code; 127 when the command is missing, 128 when a signal ended it. */
+  /** The exit code; 127 if the command is missing, or 128 if a signal killed it. */
   code: number;
   /** The lines of stdout and stderr in the order of their arrival. */
   lines: string[];
 }
 
-/** Runs a command to its end. Never rejects: the caller decides what a failure means. */
+/** Runs a command to completion. It never rejects, so the caller decides how to handle a failure. */
 export async function run(
   command: string,
   args: readonly string[],

@@ -38,7 +38,7 @@ describe.skipIf(!canRunPrivateEngines)('buildImage', () => {
     if (given !== undefined) process.env['DOCKER_HOST'] = given;
   });
 
-  /** BuildKit may lose what a step prints that ends at once. */
+  /** BuildKit may lose the output of a step that exits immediately. */
   const linger = 'setTimeout(() => undefined, 1000);';
 
   function request(dockerfile: string, changes: Partial<BuildRequest> = {}): BuildRequest {

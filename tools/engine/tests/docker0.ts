@@ -4,13 +4,13 @@ import { hasEnded, tryIp } from './killed-runs.ts';
 const directory = '/sys/class/net/docker0';
 const mark = 'rollcall-test-';
 
-/** The default bridge of this machine's Docker. Without one, a substitute until `close`. */
+/** The default bridge of this machine's Docker. If there is none, a substitute exists until `close`. */
 export class Docker0 {
   indexAtFirst: string | undefined;
   #isSubstitute = false;
 
   open(): void {
-    // The substitute of a killed run is used again.
+    // Reuse the substitute that a killed test run left behind.
     const alias = this.#read('ifalias') ?? '';
     const isLeft = alias.startsWith(mark) && hasEnded(alias.slice(mark.length));
     this.#isSubstitute = isLeft || this.index() === undefined;

@@ -3,11 +3,11 @@ import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { removePrivateEngine } from '../src/index.ts';
 
-/** Not the tests' temporary directory, which is removed after them: an engine may survive a killed test run. */
+/** An engine may survive a killed test run, so avoid the tests' temporary directory, which is cleaned up. */
 const directory = '/tmp';
 const prefix = 'rollcall-engine-test-';
 
-/** Whether the process with this ID has ended. */
+/** Whether the process with this ID has exited. */
 export function hasEnded(pid: string | undefined): boolean {
   return pid !== undefined && !existsSync(`/proc/${pid}`);
 }

@@ -10,9 +10,9 @@ const [machine, far] = addressesOf(process.pid);
 const port = 8080;
 
 /**
- * Stands in for another machine: a network namespace behind a link, with a server that answers with its client's
- * address. It has no route to containers, so they reach it only when this machine forwards and masquerades their
- * packets.
+ * Simulates another machine with a network namespace behind a veth link. Its server responds with the
+ * client's address. It has no route to containers, so they reach it only if this machine forwards and
+ * masquerades their packets.
  */
 export class OtherMachine {
   readonly url = `http://${far}:${port}/`;
@@ -61,7 +61,7 @@ function remove(pid: string | number): void {
   tryIp('netns', 'delete', `${prefix}${pid}`);
 }
 
-/** The two addresses of a /30 in 198.18.0.0/15 that follows from a process ID. */
+/** Derives a /30 in 198.18.0.0/15 from a process ID, and returns its two host addresses. */
 function addressesOf(pid: number): [machine: string, far: string] {
   const first = (198 << 24) + (18 << 16) + (pid % 0x8000) * 4;
   const text = (address: number) => [24, 16, 8, 0].map((bits) => (address >>> bits) & 0xff).join('.');

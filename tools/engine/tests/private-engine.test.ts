@@ -59,7 +59,7 @@ describe.skipIf(!canRunPrivateEngines)('a private engine', () => {
   let identity: Identity;
   const otherMachine = new OtherMachine();
   const docker0 = new Docker0();
-  /** Its addresses as of the last start, to find its processes. */
+  /** The engine's address pool at its last start, which is needed to find its processes. */
   let pool: string | undefined;
   const containerIds = new Set<string>();
 
@@ -86,7 +86,7 @@ describe.skipIf(!canRunPrivateEngines)('a private engine', () => {
     return container;
   }
 
-  /** Runs a script in a container to its end. @returns its output */
+  /** Runs a script in a container until it exits. @returns its output */
   async function output(
     engine: Engine,
     script: string,
@@ -119,7 +119,7 @@ describe.skipIf(!canRunPrivateEngines)('a private engine', () => {
 
   beforeAll(async () => {
     delete process.env['DOCKER_HOST'];
-    // The first start of an engine installs it, but the set-up needs it before that.
+    // Starting an engine installs iproute2, but the test setup needs it earlier.
     const need = { what: 'the tests of private engines', otherwise: 'install iproute2 yourself' };
     await installMissing(need, { ip: 'iproute2' }, [], () => {});
     await removeRootsOfKilledRuns();
@@ -308,7 +308,7 @@ describe.skipIf(!canRunPrivateEngines)('a private engine', () => {
     expect(await leftOnMachine()).toEqual(nothing);
     expect(existsSync(identity.directory)).toBe(false);
     expect(await privateEngineStatus({ workspace })).toMatchObject({ state: 'absent' });
-    // A second removal is no error.
+    // Removal is idempotent.
     await removePrivateEngine({ workspace });
   });
 

@@ -1,10 +1,10 @@
-/** IPv4 networks as numbers, and the choice of one for a private engine. Nothing here touches the machine. */
+/** Pure functions that parse IPv4 subnets and choose an address pool for a private engine. */
 import { EngineError } from '../errors.ts';
 
 export interface Subnet {
   /** The network address as an unsigned 32-bit number. */
   address: number;
-  /** 0 to 32. */
+  /** The prefix length, from 0 to 32. */
   length: number;
 }
 
@@ -51,7 +51,7 @@ export function parseNameServers(resolvConf: string): Subnet[] {
   );
 }
 
-/** The line with the default route in /proc/net/route names the interface to the outside. */
+/** Returns the interface of the default route in /proc/net/route. */
 export function defaultInterface(procNetRoute: string): string | undefined {
   const lines = procNetRoute.trim().split('\n').slice(1);
   return lines
@@ -64,9 +64,9 @@ const firstPool = 64;
 const poolCount = 191;
 
 /**
- * The /16 for the networks of a private engine: the last one while it is free, else one that follows from the engine's
- * ID, so that engines on one machine rarely choose the same.
- * @throws EngineError NO_ADDRESSES where all are taken.
+ * Chooses the /16 for a private engine's networks. It reuses the previous pool if that is free, and otherwise
+ * derives one from the engine's ID, so that engines on one machine rarely collide.
+ * @throws EngineError NO_ADDRESSES if all pools are taken
  */
 export function choosePool(id: string, taken: readonly Subnet[], remembered?: string): string {
   const first = Number.parseInt(id, 16);

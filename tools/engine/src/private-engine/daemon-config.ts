@@ -1,8 +1,8 @@
 import type { Identity } from './identity.ts';
 
 /**
- * The daemon.json of a private engine. A file rather than flags, because dockerd would merge flags with the machine's
- * /etc/docker/daemon.json and refuses what is set in both.
+ * The daemon.json of a private engine. Flags are not used, because dockerd would merge them with the
+ * machine's /etc/docker/daemon.json and reject options that are set in both.
  */
 export function daemonConfig(identity: Identity, pool: string, mtu: number): Record<string, unknown> {
   return {
@@ -14,23 +14,23 @@ export function daemonConfig(identity: Identity, pool: string, mtu: number): Rec
     bridge: identity.bridge,
     mtu,
     'default-address-pools': [{ base: pool, size: 24 }],
-    // Without it, a dockerd with address pools of its own deletes the bridge docker0, whoever has it, when it starts
-    // for the second time (removeDefaultBridgeInterface in moby's daemon/daemon_unix.go).
+    // Without this, a dockerd with custom address pools deletes docker0 on its second start, even if another
+    // engine owns it (removeDefaultBridgeInterface in moby's daemon/daemon_unix.go).
     'live-restore': true,
-    // Each dockerd takes the chains DOCKER, DOCKER-USER, ... for its own and flushes them when it starts. Ours are in
-    // network.ts; published ports go through docker-proxy.
+    // Every dockerd assumes that it owns chains such as DOCKER and DOCKER-USER, and flushes them at startup.
+    // This engine's rules are in network.ts, and its published ports use docker-proxy.
     iptables: false,
     ip6tables: false,
   };
 }
 
 /**
- * The containerd.toml of a private engine. Left alone, dockerd would use the machine's containerd where there is one
- * and leave its containers there when it is removed.
+ * The containerd.toml of a private engine. By default, dockerd would use the machine's containerd, and its
+ * containers would remain there after the engine is removed.
  */
 export function containerdConfig(identity: Identity): string {
   const { dataRoot, runDirectory, containerdSocket } = identity;
-  // TOML's basic strings are JSON's.
+  // JSON strings are valid TOML basic strings.
   return `version = 2
 root = ${JSON.stringify(`${dataRoot}/containerd`)}
 state = ${JSON.stringify(`${runDirectory}/containerd`)}

@@ -11,11 +11,11 @@ export interface Identity {
   dataRoot: string;
   logFile: string;
   addressesFile: string;
-  /** Has the engine's `DOCKER_HOST`, for the command `rollcall` in this workspace. */
+  /** Contains the engine's `DOCKER_HOST`, which the `rollcall` command reads in this workspace. */
   hostFile: string;
   /**
-   * Files of the running engine: socket, pid file, daemon.json, exec root. In /run, as the path of a unix socket has at
-   * most 107 bytes and a workspace's path may be longer.
+   * Holds the socket, PID file, daemon.json and exec root. It is in /run, because Unix socket paths are
+   * limited to 107 bytes and the workspace's path may be longer.
    */
   runDirectory: string;
   execRoot: string;

@@ -45,7 +45,7 @@ export function mountsBelow(directory: string, mountinfo: string): string[] {
     .reverse();
 }
 
-/** The kernel writes blanks, tabs, newlines and backslashes as \040 and so on. */
+/** The kernel escapes spaces, tabs, newlines and backslashes as octal sequences such as \040. */
 function unescapeOctal(text: string): string {
   return text.replaceAll(/\\([0-7]{3})/g, (_, digits: string) =>
     String.fromCharCode(Number.parseInt(digits, 8)),
@@ -55,7 +55,7 @@ function unescapeOctal(text: string): string {
 /** Unmounts everything at or below a directory. @returns the mounts that are left */
 async function unmountBelow(directory: string): Promise<string[]> {
   for (const point of await readMountsBelow(directory)) {
-    // Lazily: the mount disappears now and is freed when its last user ends.
+    // A lazy unmount detaches the mount now, and frees it when it is no longer in use.
     await run('umount', ['-l', point]);
   }
   return await readMountsBelow(directory);

@@ -3,13 +3,13 @@ import { EngineError } from '../errors.ts';
 import { until } from './poll.ts';
 
 /**
- * One lock for the machine, not one for each workspace, as a start chooses free addresses and installs packages. An
- * abstract unix socket (unix(7)) can be bound once in a network namespace, which also has the bridges and routes. The
- * kernel frees it when its process ends, so there is no stale lock.
+ * The lock is machine-wide, because starting an engine allocates addresses and installs packages. An abstract
+ * Unix socket (unix(7)) can be bound only once per network namespace, which is also the scope of bridges and
+ * routes. The kernel releases it when its process exits, so the lock is never stale.
  */
 const engineLock = { name: 'rollcall-engine', activity: 'starting or stopping a private engine' };
 
-/** Another process may be installing packages on a slow line. */
+/** Another process may be installing packages over a slow connection. */
 const limitMs = 15 * 60_000;
 
 /**

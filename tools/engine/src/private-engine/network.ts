@@ -37,7 +37,7 @@ export function networkRules(
 }
 
 /**
- * Makes the default bridge, turns forwarding on and adds the rules that are not there yet.
+ * Creates the default bridge, enables IP forwarding and adds any missing rules.
  * @throws EngineError NETWORK_FAILED
  */
 export async function installNetwork(identity: Identity, pool: string): Promise<void> {
@@ -57,11 +57,11 @@ export async function installNetwork(identity: Identity, pool: string): Promise<
     if (known.code !== 0) await must('iptables', ['-w', '-t', table, '-N', chain]);
   }
   for (const rule of own) await addMissing(rule, '-A');
-  // First in its chain, before the rules of another firewall that drop packets.
+  // Insert the jumps first in their chains, before another firewall's rules can drop the packets.
   for (const jump of jumps) await addMissing(jump, '-I');
 }
 
-/** Removes the rules, the default bridge and the bridges of the networks in this pool. Missing ones are no error. */
+/** Removes the rules, the default bridge and the bridges of the networks in this pool. It is idempotent. */
 export async function removeNetwork(identity: Identity, pool: string | undefined): Promise<void> {
   for (const { table, chain, rule } of networkRules(identity, pool ?? '').jumps) {
     while ((await iptables(table, '-D', chain, ...rule)).code === 0);
@@ -86,7 +86,7 @@ export function bridgesIn(pool: string, lines: readonly string[]): string[] {
   });
 }
 
-/** The MTU for containers, in bytes: that of the machine's own link where it is smaller than Ethernet's. */
+/** Returns the MTU for containers in bytes: the host interface's MTU, capped at Ethernet's. */
 export async function mtuOf(networkInterface: string | undefined): Promise<number> {
   const ethernet = 1500;
   if (networkInterface === undefined) return ethernet;

@@ -17,7 +17,8 @@ import { isContainerd, isDockerd, listProcesses, signalIfThere } from './process
 
 export interface PrivateEngineStatus {
   /**
-   * `absent`: it has no data. `stopped`: no dockerd runs. `silent`: it starts, hangs, or one of its daemons has ended.
+   * `absent`: the engine has no data. `stopped`: dockerd is not running. `silent`: dockerd is starting or
+   * hanging, or containerd has exited.
    */
   state: 'absent' | 'stopped' | 'silent' | 'running';
   /** The value for `DOCKER_HOST`. */
@@ -28,12 +29,12 @@ export interface PrivateEngineStatus {
   pid?: number;
 }
 
-const answerLimitMs = 5_000;
+const responseTimeoutMs = 5_000;
 /** Enough for a dockerd with many containers on a busy machine. */
-const startLimitMs = 120_000;
-/** As long as `docker stop` gives a container. */
+const startTimeoutMs = 120_000;
+/** The default timeout of `docker stop`. */
 const containerStopSeconds = 10;
-const stopLimitMs = 60_000;
+const stopTimeoutMs = 60_000;
 const lastLogLines = 15;
 
 export async function privateEngineStatus({
@@ -49,15 +50,15 @@ async function statusOf(identity: Identity): Promise<PrivateEngineStatus> {
   const { dockerd, containerd } = await daemonsOf(identity);
   const common = { host: `unix://${socket}`, directory };
   if (dockerd === undefined) return { ...common, state: existsSync(dataRoot) ? 'stopped' : 'absent' };
-  const running = containerd !== undefined && (await answers(identity));
+  const running = containerd !== undefined && (await responds(identity));
   return { ...common, pid: dockerd, state: running ? 'running' : 'silent' };
 }
 
 /**
- * Starts this workspace's private engine unless it runs. Its dockerd keeps running after this process. What a killed
- * engine left is removed first.
+ * Starts this workspace's private engine unless it is running, after cleaning up any leftovers of a killed
+ * one. The daemons outlive this process.
  * @throws EngineError UNSUPPORTED_MACHINE, INSTALL_FAILED, BUSY, NO_ADDRESSES, NETWORK_FAILED, REMOVE_FAILED,
- *   START_FAILED
+ * START_FAILED
  */
 export async function startPrivateEngine(options: {
   workspace: string;
@@ -66,8 +67,8 @@ export async function startPrivateEngine(options: {
   const identity = identityOf(options.workspace);
   await exclusively(async () => {
     const pool = await lastPool(identity);
-    if (pool !== undefined && (await answersInTime(identity))) {
-      // A firewall that was reloaded has removed the rules.
+    if (pool !== undefined && (await respondsInTime(identity))) {
+      // A firewall reload may have removed the rules.
       await installNetwork(identity, pool);
       return;
     }
@@ -78,27 +79,25 @@ export async function startPrivateEngine(options: {
   });
 }
 
-/** Waits for running daemons, as those that do not answer are killed with all containers. */
-async function answersInTime(identity: Identity): Promise<boolean> {
+/** Gives running daemons time to respond, because unresponsive ones are killed along with all containers. */
+async function respondsInTime(identity: Identity): Promise<boolean> {
   let isUp = false;
   await until(async () => {
     const { dockerd, containerd } = await daemonsOf(identity);
     if (dockerd === undefined || containerd === undefined) return true;
-    isUp = await answers(identity);
+    isUp = await responds(identity);
     return isUp;
-  }, startLimitMs);
+  }, startTimeoutMs);
   return isUp;
 }
 
-/**
- * Stops dockerd and its containers, and gives bridges and rules back; images and containers stay for the next start.
- */
+/** Stops dockerd and its containers, and removes its bridges and rules. Images and containers are kept. */
 export async function stopPrivateEngine({ workspace }: { workspace: string }): Promise<void> {
   const identity = identityOf(workspace);
   await exclusively(async () => await stop(identity));
 }
 
-/** Stops the private engine and deletes all it has. */
+/** Stops the private engine and deletes all its data. */
 export async function removePrivateEngine({ workspace }: { workspace: string }): Promise<void> {
   const identity = identityOf(workspace);
   await exclusively(async () => {
@@ -113,7 +112,7 @@ async function stop(identity: Identity): Promise<void> {
     const pid = (await daemonsOf(identity))[daemon];
     if (pid === undefined) continue;
     signalIfThere(pid, 'SIGTERM');
-    await until(async () => (await daemonsOf(identity))[daemon] === undefined, stopLimitMs);
+    await until(async () => (await daemonsOf(identity))[daemon] === undefined, stopTimeoutMs);
   }
   await cleanLeftovers(identity, await lastPool(identity));
 }
@@ -121,7 +120,7 @@ async function stop(identity: Identity): Promise<void> {
 /** With `live-restore`, dockerd would leave them running. Containers that do not stop are killed later. */
 async function stopContainers({ socket }: Identity): Promise<void> {
   const docker = dockerAt({ DOCKER_HOST: `unix://${socket}` });
-  const abortSignal = AbortSignal.timeout(stopLimitMs);
+  const abortSignal = AbortSignal.timeout(stopTimeoutMs);
   const running = await docker.listContainers({ abortSignal }).catch(() => []);
   const stopping = running.map(({ Id }) =>
     docker.getContainer(Id).stop({ t: containerStopSeconds, abortSignal }),
@@ -149,18 +148,21 @@ async function start(identity: Identity): Promise<void> {
   );
 }
 
-/** Starts both daemons, detached. @returns why they do not answer; undefined when they do */
+/** Starts both daemons in the background. @returns the reason for a failure; undefined on success */
 async function launch(identity: Identity): Promise<string | undefined> {
   const log = await open(identity.logFile, 'w');
   const containerd = spawnDetached('containerd', ['--config', identity.containerdConfigFile], log.fd);
   const dockerd = spawnDetached('dockerd', ['--config-file', identity.configFile], log.fd);
   await log.close();
-  const ended = () => containerd.ended() ?? dockerd.ended();
-  const up = await until(async () => ended() !== undefined || (await answers(identity)), startLimitMs);
-  return ended() ?? (up ? undefined : `it did not respond within ${startLimitMs / 1000} s`);
+  const exitReason = () => containerd.exitReason() ?? dockerd.exitReason();
+  const up = await until(
+    async () => exitReason() !== undefined || (await responds(identity)),
+    startTimeoutMs,
+  );
+  return exitReason() ?? (up ? undefined : `it did not respond within ${startTimeoutMs / 1000} s`);
 }
 
-function spawnDetached(command: string, args: string[], log: number): { ended(): string | undefined } {
+function spawnDetached(command: string, args: string[], log: number): { exitReason(): string | undefined } {
   const daemon = spawn(command, args, {
     cwd: '/',
     // The daemons have small heaps, so Go's default collects garbage constantly. This trades memory for CPU time.
@@ -168,15 +170,15 @@ function spawnDetached(command: string, args: string[], log: number): { ended():
     detached: true,
     stdio: ['ignore', log, log],
   });
-  let ended: string | undefined;
+  let exitReason: string | undefined;
   daemon.once('error', (error) => {
-    ended = error.message;
+    exitReason = error.message;
   });
   daemon.once('exit', (code, signal) => {
-    ended = `${command} exited with ${signal ?? `code ${code}`}`;
+    exitReason = `${command} exited with ${signal ?? `code ${code}`}`;
   });
   daemon.unref();
-  return { ended: () => ended };
+  return { exitReason: () => exitReason };
 }
 
 /** The variables that dockerd needs, without those of the npm script or shell that started it. */
@@ -193,7 +195,7 @@ async function installEngine(progress: (line: string) => void): Promise<void> {
         'Run this as root, or start Docker or Podman yourself, or set DOCKER_HOST.',
     );
   }
-  // A kernel with AppArmor on refuses containers whose profile cannot be loaded.
+  // With AppArmor enabled, containers fail to start unless their profile can be loaded.
   const appArmor = (
     await readFile('/sys/module/apparmor/parameters/enabled', 'utf8').catch(() => '')
   ).startsWith('Y');
@@ -207,7 +209,7 @@ async function installEngine(progress: (line: string) => void): Promise<void> {
   };
   const need = { what: 'a private Docker engine', otherwise: anotherEngine };
   await installMissing(need, commands, ['ca-certificates'], progress);
-  // For the user. Since Debian 13 the command is a separate package.
+  // The `docker` command is only a convenience for the user. Since Debian 13, it is a separate package.
   await installMissing(need, { docker: 'docker-cli' }, [], progress).catch(() =>
     progress('The `docker` command is not installed; Rollcall does not need it'),
   );
@@ -217,7 +219,7 @@ async function claimPool(identity: Identity, routes: string): Promise<string> {
   const nameServers = parseNameServers(await readFile('/etc/resolv.conf', 'utf8').catch(() => ''));
   const remembered = await lastPool(identity);
   const pool = choosePool(identity.id, [...parseRoutes(routes), ...nameServers], remembered);
-  // Networks with the old addresses would collide with the current owner of these.
+  // Networks in the old pool would conflict with whatever now uses those addresses.
   if (remembered !== undefined && pool !== remembered) {
     await rm(join(identity.dataRoot, 'network'), { recursive: true, force: true });
   }
@@ -231,7 +233,7 @@ async function lastPool({ addressesFile }: Identity): Promise<string | undefined
     const { pool } = JSON.parse(await readFile(addressesFile, 'utf8')) as { pool?: unknown };
     return typeof pool === 'string' && /^10\.\d{1,3}\.0\.0\/16$/.test(pool) ? pool : undefined;
   } catch {
-    // Missing before the first start, or cut off by a crash: another pool is chosen.
+    // The file is missing before the first start, and a crash may truncate it. The caller chooses a new pool.
     return undefined;
   }
 }
@@ -246,9 +248,9 @@ async function daemonsOf(
   };
 }
 
-async function answers({ socket }: Identity): Promise<boolean> {
+async function responds({ socket }: Identity): Promise<boolean> {
   const docker = dockerAt({ DOCKER_HOST: `unix://${socket}` });
-  return await docker.version({ abortSignal: AbortSignal.timeout(answerLimitMs) }).then(
+  return await docker.version({ abortSignal: AbortSignal.timeout(responseTimeoutMs) }).then(
     () => true,
     () => false,
   );

@@ -24,7 +24,7 @@ async function readProcess(pid: number): Promise<Process | undefined> {
     if (commandLine === '') return undefined;
     return { pid, argv: commandLine.split('\0'), cgroup: await readFile(`/proc/${pid}/cgroup`, 'utf8') };
   } catch {
-    // It ended while it was read.
+    // The process exited during the read.
     return undefined;
   }
 }
@@ -77,6 +77,6 @@ export function signalIfThere(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);
   } catch {
-    // It ended by itself.
+    // The process has already exited.
   }
 }
