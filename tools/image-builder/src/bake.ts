@@ -6,14 +6,14 @@ import { type ImageProject, readImageProject } from './image-project.ts';
 import { describingLabels } from './labels.ts';
 import { revisionOf } from './revision.ts';
 
-/** Of the platforms in docker-bake.hcl. */
+/** The npm names of the CPU architectures in docker-bake.hcl. */
 const CPUS = ['x64', 'arm64'];
 
 /** A target of `docker buildx bake`: https://docs.docker.com/build/bake/reference/ */
 interface BakeTarget {
   inherits: readonly string[];
   context: string;
-  /** What the Dockerfile's FROM lines name, and where it comes from. */
+  /** Maps the images in the Dockerfile's FROM lines to their sources. */
   contexts: Readonly<Record<string, string>>;
   tags: readonly string[];
   labels: Readonly<Record<string, string>>;
@@ -25,9 +25,9 @@ interface BakeFile {
 }
 
 /**
- * The images of a workspace for bake. Platforms, attestations and outputs are `_image`'s, in docker-bake.hcl.
- *
- * @param contexts the directory that has a build context for each, by the image's name
+ * Returns the bake targets. They inherit platforms, attestations and outputs from `_image` in
+ * docker-bake.hcl.
+ * @param contexts the directory that contains one build context per image name
  */
 function bakeFile(projects: readonly ImageProject[], contexts: string): BakeFile {
   const targets = projects.map((project): [string, BakeTarget] => {
@@ -50,7 +50,7 @@ function bakeFile(projects: readonly ImageProject[], contexts: string): BakeFile
   };
 }
 
-/** The bottom of the family has no directory here: whoever publishes has Debian's own image. */
+/** The Debian base has no project in this workspace, so published builds use the official image. */
 function sourceOf(from: string): string {
   if (isDebian(from)) return `docker-image://debian:${from.split(':')[1]}-slim`;
   return `target:${basename(from.replace(/:latest$/, ''))}`;
@@ -85,7 +85,7 @@ async function writeContext(directory: string, context: ReadonlyMap<string, Cont
     await mkdir(dirname(path), { recursive: true });
     await writeFile(path, content);
     await chmod(path, mode);
-    // As in the archives that the engine is sent: when a file was written is no part of an image.
+    // Reset timestamps, as in the archives sent to the engine, so that they do not affect the image.
     await utimes(path, 0, 0);
   }
 }

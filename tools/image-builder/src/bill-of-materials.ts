@@ -6,8 +6,7 @@ import { npmPackages } from './npm-packages.ts';
 import { spdxDocument } from './spdx.ts';
 
 /**
- * What is in an image as the engine has it: Debian's packages and those from npm.
- *
+ * Generates the SBOM of an image on the engine, which lists its Debian and npm packages.
  * @param directory the image's project
  * @returns an SPDX 2.3 document
  * @throws ImageBuilderError IMAGE_MISSING, PACKAGE_NOT_BUILT

@@ -13,10 +13,9 @@ import { describingLabels } from './labels.ts';
 import { revisionOf } from './revision.ts';
 
 /**
- * Makes sure that the engine has the image of a project as it is in the working tree, tagged `rollcall/<name>:latest`.
- *
+ * Builds a project's image as `rollcall/<name>:latest`, unless it is up to date with the working tree.
  * @param directory the project's directory: `Dockerfile`, `package.json`, `rootfs/`
- * @param progress gets a line for each step of a build and for what takes long before it
+ * @param progress receives a line for each build step and each slow preparation step
  * @throws ImageBuilderError
  * @throws ImageError BUILD_FAILED with the failing step's output
  */
@@ -34,7 +33,7 @@ export async function buildImageProject(
   });
 }
 
-/** What a project's image is built from, with the context that is given. */
+/** Combines a project's tag, labels and revision with a build context. */
 export async function sourceOf(
   project: ImageProject,
   context: ReadonlyMap<string, ContextFile>,
@@ -43,7 +42,7 @@ export async function sourceOf(
   return { tag, context, labels: describingLabels(project), revision: await revisionOf(directory) };
 }
 
-/** What the image descends from, where that is an image: `scratch` is none. */
+/** Returns the parent image; undefined for `scratch`. */
 export function parentOf({ from }: ImageProject): string | undefined {
   const parent = from.at(-1);
   return parent === 'scratch' ? undefined : parent;

@@ -9,9 +9,8 @@ import { leanDockerClient } from './lean-docker-client.ts';
 type Files = Map<string, ContextFile>;
 
 /**
- * A built package as an importable module: its entry points with everything they need from npm inside, and other
- * `@rollcall` packages as imports.
- *
+ * Bundles a built package as an importable module. npm dependencies are inlined, and other `@rollcall`
+ * packages remain imports.
  * @returns `package.json` and `dist/*.js`
  * @throws ImageBuilderError PACKAGE_NOT_BUILT
  */
@@ -27,8 +26,7 @@ export async function bundleModule(directory: string): Promise<Files> {
 }
 
 /**
- * A built package as the role of an image: one file with all it needs but the `modules` that the image has anyway.
- *
+ * Bundles a built package as an image's role. All dependencies are inlined, except for the image's `modules`.
  * @returns `package.json` and `index.js`
  * @throws ImageBuilderError PACKAGE_NOT_BUILT
  */
@@ -42,8 +40,7 @@ export async function bundleRole(directory: string, modules: readonly string[]):
 }
 
 /**
- * The built program `main.js` of a package, to run by itself: with all that it needs inside, in files of one directory.
- *
+ * Bundles a package's built `main.js` and all its dependencies as a standalone program in one directory.
  * @throws ImageBuilderError PACKAGE_NOT_BUILT
  */
 export async function bundleProgram(directory: string): Promise<Files> {
@@ -54,7 +51,7 @@ export async function bundleProgram(directory: string): Promise<Files> {
   return await bundle(entryPoints, [], '.', {
     plugins: [plainBuiltins, leanDockerClient],
     chunkNames: '[name]-[hash]',
-    // What CommonJS packages have, and ES modules do not.
+    // CommonJS dependencies use `__dirname`, which ES modules lack.
     define: { __dirname: 'programDirectory' },
     banner: { js: `${requireBanner} const programDirectory = import.meta.dirname;` },
   });
@@ -70,12 +67,12 @@ async function builtEntryPoints(directory: string, name: string): Promise<string
   );
 }
 
-/** What CommonJS packages call; an ES module has none of its own. */
+/** CommonJS dependencies call `require`, which ES modules lack. */
 const requireBanner = `const require = process.getBuiltinModule('node:module').createRequire(import.meta.url);`;
 
 /**
- * Node's own modules as they are. To import one, Node reads everything that it exports, and so loads what would only be
- * loaded when it is used: with `node:http` that is a whole HTTP client more, which takes longer than Node's own start.
+ * Loads built-in modules with `process.getBuiltinModule`. An `import` evaluates every export, including lazy
+ * ones. For `node:http`, that loads a second HTTP client, which takes longer than Node's own startup.
  */
 const plainBuiltins: Plugin = {
   name: 'plain-builtins',
@@ -96,7 +93,7 @@ async function bundle(
   outdir: string,
   more: BuildOptions = {},
 ): Promise<Files> {
-  // Only loaded where something is bundled: an image without modules or a role needs none of it.
+  // Import esbuild on demand, because images without modules or a role do not need it.
   const { build } = await import('esbuild');
   const { outputFiles } = await build({ ...optionsFor(entryPoints, external), ...more, write: false });
   const contextPath = (path: string) => join(outdir, relative('/', path)).replaceAll(sep, '/');
@@ -104,9 +101,8 @@ async function bundle(
 }
 
 /**
- * What a built package brings into an image when it is bundled: every file that is inside its bundle.
- *
- * @param external what stays an import
+ * Lists the input files of a built package's bundle.
+ * @param external the packages that remain imports
  * @returns absolute paths
  * @throws ImageBuilderError PACKAGE_NOT_BUILT
  */
@@ -122,7 +118,7 @@ export async function filesInside(directory: string, external: readonly string[]
 
 function optionsFor(entryPoints: string[], external: readonly string[]) {
   return {
-    // Paths in the output's comments are relative to it: they must not tell where the workspace lies.
+    // Paths in the output's comments are relative to this, so they do not reveal the workspace's location.
     absWorkingDir: dirname(entryPoints[0] ?? '/'),
     entryPoints,
     external: [...external],

@@ -5,14 +5,15 @@ import { directoryOf, type ImageProject } from './image-project.ts';
 import { lockedPackages } from './locked-packages.ts';
 
 /**
- * All that a Dockerfile can copy, by path:
- * - `Dockerfile` and `rootfs/`, as they are in the project's directory
- * - `modules/@rollcall/<package>/`, one for each package that the image holds as a module
- * - `role/`, the package that is the image's role
- * - `build/`, as in the project's directory: what only the build needs
- * - `npm/<package>/`, the programs of the packages that `npm/package-lock.json` in the project's directory names
+ * Returns an image's build context, keyed by path:
  *
- * @param cpus those that the image is made for, as npm names them
+ * - `Dockerfile` and `rootfs/`: copied from the project
+ * - `modules/@rollcall/<package>/`: each package that the image contains as a module
+ * - `role/`: the package that implements the image's role
+ * - `build/`: the project's build-only files
+ * - `npm/<package>/`: the programs of the packages in the project's `npm/package-lock.json`
+ *
+ * @param cpus the target architectures, in npm's spelling
  * @throws ImageBuilderError PACKAGE_NOT_BUILT
  */
 export async function makeContext(
@@ -35,8 +36,8 @@ export async function makeContext(
 }
 
 /**
- * The same for a package that carries it: with what `npm/` is installed from in its place, as that is some 100 MB.
- *
+ * Returns the build context to include in the `rollcall` package. Its `npm/` contains only the manifests,
+ * because the installed programs take about 100 MB.
  * @throws ImageBuilderError PACKAGE_NOT_BUILT
  */
 export async function contextToCarry(project: ImageProject): Promise<Map<string, ContextFile>> {

@@ -2,7 +2,7 @@ import { entriesOf, statusOf } from '@rollcall/docker';
 import type { Engine } from '@rollcall/engine';
 import type { PackageFound } from './spdx.ts';
 
-/** dpkg's own list, and a file for each package that came by `COPY --from` or with the runtime. */
+/** dpkg's database, and the status files of packages that were added by `COPY --from` or with the runtime. */
 const LISTS = ['/var/lib/dpkg/status', '/var/lib/dpkg/status.d', '/opt/rollcall/share/status.d'];
 
 /**
@@ -10,7 +10,7 @@ const LISTS = ['/var/lib/dpkg/status', '/var/lib/dpkg/status.d', '/opt/rollcall/
  * `/opt/rollcall/share`.
  */
 export async function debianPackages({ docker }: Engine, image: string): Promise<PackageFound[]> {
-  // It is never started: an image need not have anything that could list files.
+  // The container is never started, because the image may have no program that can list files.
   const container = await docker.createContainer({ Image: image, Entrypoint: ['/absent'] });
   try {
     const lists = await Promise.all(

@@ -1,4 +1,4 @@
-/** Every code an `ImageBuilderError` can have; README.md says what each means and what to do. */
+/** All `ImageBuilderError` codes. README.md documents their causes and remedies. */
 export const imageBuilderErrorCodes = [
   'PROJECT_INVALID',
   'PACKAGE_NOT_BUILT',
@@ -8,7 +8,7 @@ export const imageBuilderErrorCodes = [
 
 export type ImageBuilderErrorCode = (typeof imageBuilderErrorCodes)[number];
 
-/** What this package throws: `code` for programs, `message` for people. A failing build is an `EngineError`. */
+/** An error with a machine-readable `code`. A failed build throws an `ImageError` instead. */
 export class ImageBuilderError extends Error {
   readonly code: ImageBuilderErrorCode;
 

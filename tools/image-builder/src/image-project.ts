@@ -4,9 +4,9 @@ import { basename, dirname, join } from 'node:path';
 import { imagesNamedByFrom, isDebian, isOurs } from '@rollcall/images';
 import { ImageBuilderError } from './errors.ts';
 
-/** A directory with a Dockerfile and a package.json: what it makes, and from what. */
+/** A directory with a Dockerfile and a package.json that define an image. */
 export interface ImageProject {
-  /** Absolute. */
+  /** An absolute path. */
   directory: string;
   /** `rollcall/<name>`, without `:latest`. */
   tag: string;
@@ -30,7 +30,7 @@ export interface PackageJson {
   dependencies?: Record<string, string>;
 }
 
-/** @throws ImageBuilderError PROJECT_INVALID where package.json and Dockerfile do not make an image, or disagree. */
+/** @throws ImageBuilderError PROJECT_INVALID if package.json is invalid or inconsistent with the Dockerfile */
 export async function readImageProject(directory: string): Promise<ImageProject> {
   const manifest = await readPackageJson(directory);
   const dockerfile = await readFile(join(directory, 'Dockerfile'), 'utf8');
@@ -53,7 +53,7 @@ export async function readImageProject(directory: string): Promise<ImageProject>
   };
 }
 
-/** Where a dependency of the package in `directory` lies. */
+/** Resolves the directory of a dependency of the package in `directory`. */
 export function directoryOf(name: string, directory: string): string {
   return dirname(createRequire(join(directory, 'package.json')).resolve(`${name}/package.json`));
 }
@@ -71,7 +71,7 @@ function tagOf({ name }: PackageJson): string {
   );
 }
 
-/** What an image's dependencies are to it is told by their names. */
+/** Classifies an image's dependencies by the suffixes of their names. */
 function sortDependencies({ name, dependencies = {} }: PackageJson): {
   images: string[];
   modules: string[];
@@ -93,7 +93,7 @@ function sortDependencies({ name, dependencies = {} }: PackageJson): {
   };
 }
 
-/** Nx builds in the order of package.json, the engine in that of FROM: they have to say the same. */
+/** Nx derives the build order from package.json, so it must cover every Rollcall image in a FROM line. */
 function checkOrder(image: string, below: readonly ImageProject[], { name }: PackageJson): void {
   if (!isOurs(image) || isDebian(image)) return;
   if (below.some(({ tag }) => tag === withoutLatest(image))) return;

@@ -7,9 +7,8 @@ import { readImageProject } from './image-project.ts';
 import { writeProgram } from './program.ts';
 
 /**
- * Writes the package `rollcall` into `dist`: the command with all that it needs, and what the images are built from. It
- * has neither dependencies nor scripts.
- *
+ * Writes the `rollcall` package to `dist`, with the bundled command and the image sources. The package has no
+ * dependencies or scripts.
  * @returns its directory
  * @throws ImageBuilderError PACKAGE_NOT_BUILT, PROJECT_INVALID
  */
@@ -32,7 +31,7 @@ async function sourcesIn(workspace: string): Promise<Awaited<ReturnType<typeof s
   );
 }
 
-/** As the workspace's own, without what only the workspace needs. */
+/** Derives the manifest from the workspace's package.json, without the development fields. */
 async function manifestFor(workspace: string): Promise<string> {
   const { name, version, description, license, engines } = JSON.parse(
     await readFile(join(workspace, 'package.json'), 'utf8'),
@@ -45,7 +44,7 @@ async function manifestFor(workspace: string): Promise<string> {
     type: 'module',
     engines,
     bin: { rollcall: 'main.js' },
-    // The command reads its version by this name.
+    // The command reads its version through this import.
     imports: { '#package.json': './package.json' },
     publishConfig: { access: 'public' },
   };

@@ -1,9 +1,8 @@
 import type { ImageProject } from './image-project.ts';
 
 /**
- * What the image says about itself, in the keys of
- * https://github.com/opencontainers/image-spec/blob/main/annotations.md. All are set, as an image inherits its
- * parent's labels.
+ * Returns the image's OCI labels: https://github.com/opencontainers/image-spec/blob/main/annotations.md
+ * All are always set, because the image would otherwise inherit its parent's values.
  */
 export function describingLabels({ tag, from, package: manifest }: ImageProject): Record<string, string> {
   return {

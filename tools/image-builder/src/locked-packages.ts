@@ -5,18 +5,17 @@ import { join } from 'node:path';
 import { type ContextFile, installLocked, programsIn, readFiles } from '@rollcall/images';
 
 /**
- * The programs that an image takes from npm as they are: those of the packages in `npm/package-lock.json` in its directory, by
- * their paths from the package's name on. They are no dependencies of the workspace, whose own scripts would run them.
- *
- * @param cpu as npm names it: `x64`, `arm64`
- * @throws ImageError PROGRAMS_ABSENT where npm cannot get them
+ * Returns the programs of the packages in an image's `npm/package-lock.json`, keyed by path relative to
+ * node_modules. They are not workspace dependencies, because the workspace's scripts would then run them.
+ * @param cpu the architecture in npm's spelling: `x64` or `arm64`
+ * @throws ImageError PROGRAMS_ABSENT if npm cannot install them
  */
 export async function lockedPackages(directory: string, cpu: string): Promise<Map<string, ContextFile>> {
   const installed = await installedDirectory(directory, cpu);
   return installed === undefined ? new Map() : await programsIn(installed);
 }
 
-/** The absolute directories of those packages. @throws ImageError as `lockedPackages` */
+/** Returns the absolute directories of the locked packages. @throws ImageError PROGRAMS_ABSENT */
 export async function lockedDirectories(directory: string, cpu: string): Promise<string[]> {
   const installed = await installedDirectory(directory, cpu);
   if (installed === undefined) return [];
@@ -24,7 +23,7 @@ export async function lockedDirectories(directory: string, cpu: string): Promise
   return names.filter((name) => !name.startsWith('.')).map((name) => join(installed, name));
 }
 
-/** The node_modules with them, which are installed once; undefined where the image takes none. */
+/** Installs the locked packages once, and returns their node_modules; undefined if the image has none. */
 async function installedDirectory(directory: string, cpu: string): Promise<string | undefined> {
   const manifests = await readFiles(join(directory, 'npm'));
   const lock = manifests.get('package-lock.json');

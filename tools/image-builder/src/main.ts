@@ -1,11 +1,11 @@
 /**
- * In the workspace's root:
- * - `node dist/main.js images/<name>` makes sure that the engine has this image.
- * - `node dist/main.js bake` writes what `docker buildx bake` needs.
+ * Run these commands in the workspace root:
+ * - `node dist/main.js images/<name>` builds the image unless it is up to date.
+ * - `node dist/main.js bake` writes the inputs for `docker buildx bake`.
  * - `node dist/main.js program` bundles the `rollcall` command for `packages/cli/bin`.
- * - `node dist/main.js installable` writes the package `rollcall` into `dist`.
- * - `node dist/main.js sbom images/<name>` prints what is in this image, as the engine has it, in SPDX. With a directory
- *   after it, it writes that for a registry.
+ * - `node dist/main.js installable` writes the `rollcall` package to `dist`.
+ * - `node dist/main.js sbom images/<name>` prints the built image's SBOM in SPDX format.
+ * - `node dist/main.js sbom images/<name> <directory>` writes the SBOM for a push to a registry.
  */
 import { resolve } from 'node:path';
 import { connectEngine, EngineError, ensureEngine } from '@rollcall/engine';

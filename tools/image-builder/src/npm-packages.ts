@@ -4,9 +4,8 @@ import { lockedDirectories } from './locked-packages.ts';
 import type { PackageFound } from './spdx.ts';
 
 /**
- * The npm packages in an image: those whose files are inside the bundles of its modules and its role, those taken
- * whole, and its parents'.
- *
+ * Lists the npm packages in an image and its ancestors, whether bundled into modules and roles or copied as
+ * programs.
  * @throws ImageBuilderError PACKAGE_NOT_BUILT
  */
 export async function npmPackages(project: ImageProject): Promise<PackageFound[]> {
@@ -26,7 +25,7 @@ export async function npmPackages(project: ImageProject): Promise<PackageFound[]
   return found.sort((a, b) => (a.purl < b.purl ? -1 : 1));
 }
 
-/** The directory of the package that a file belongs to. Some have a package.json further down that only tells a format. */
+/** Finds a file's package by its path, because the nearest package.json may only specify a module type. */
 function packageDirectoryOf(file: string): string {
   const directory = /^.*\/(?:node_modules\/(?:@[^/]+\/)?|packages\/)[^/]+(?=\/)/.exec(file)?.[0];
   if (directory !== undefined) return directory;

@@ -3,8 +3,8 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
 /**
- * Writes a bill of materials as what `skopeo copy dir:DIRECTORY` pushes to a registry: an image with the document as its only
- * layer, as cosign has it (https://github.com/sigstore/cosign/blob/main/specs/SBOM_SPEC.md).
+ * Writes an SBOM in the layout that `skopeo copy dir:DIRECTORY` pushes to a registry. The document is the
+ * image's only layer, as cosign specifies: https://github.com/sigstore/cosign/blob/main/specs/SBOM_SPEC.md
  */
 export async function writeForRegistry(directory: string, document: string): Promise<void> {
   await mkdir(directory, { recursive: true });

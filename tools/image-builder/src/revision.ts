@@ -2,8 +2,8 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 
 /**
- * The commit that a directory is at, `-dirty` where the working tree differs from it, as an OCI label; no label outside
- * a git repository.
+ * Returns the current commit as an OCI label, with `-dirty` appended if there are uncommitted changes.
+ * Outside a git repository, there is no label.
  */
 export async function revisionOf(directory: string): Promise<Record<string, string>> {
   const describe = ['describe', '--always', '--abbrev=40', '--exclude=*', '--dirty'];

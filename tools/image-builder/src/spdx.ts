@@ -2,16 +2,15 @@
 export interface PackageFound {
   name: string;
   version: string;
-  /** An SPDX expression; absent where the package does not declare one in a form that can be read. */
+  /** An SPDX expression; absent if the package declares no machine-readable license. */
   license?: string;
   /** https://github.com/package-url/purl-spec */
   purl: string;
 }
 
 /**
- * A bill of materials as an SPDX 2.3 document: https://spdx.github.io/spdx-spec/v2.3/
- *
- * @param image what holds the packages; `digest` without `sha256:`, `created` in ISO 8601
+ * Returns an SBOM as an SPDX 2.3 document: https://spdx.github.io/spdx-spec/v2.3/
+ * @param image the described image; `digest` has no `sha256:` prefix, and `created` is in ISO 8601
  */
 export function spdxDocument(
   image: { name: string; version: string; license: string; digest: string; created: string },

@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
-/** A directory of packages for tests: each lies where another one's imports find it. */
+/** A temporary directory of test packages, laid out so that they can import each other. */
 export class TestWorkspace {
   readonly #directory: string;
 
