@@ -2,9 +2,9 @@ import { findCommand } from '@rollcall/engine';
 import { CHROMIUM, type Stage, until } from '@rollcall/testkit';
 import { type Browser, chromium } from 'playwright-core';
 
-/** Names of the browser's command, the first that is there is taken. */
+/** The browser commands, in order of preference. */
 const COMMANDS = ['chromium', 'google-chrome', 'google-chrome-stable'];
-/** Nothing but the page that is asked for is fetched, and it runs as root and without a screen. */
+/** Runs the browser headless, as root, and without background network traffic. */
 const FLAGS = [
   '--headless',
   '--no-sandbox',
@@ -14,12 +14,12 @@ const FLAGS = [
   '--disable-sync',
   '--no-first-run',
 ];
-/** A limit for a browser that hangs, not a measure: it has to start on a busy machine too. */
+/** This timeout only detects a hung browser, so it allows for a slow start on a busy machine. */
 export const LIMIT_MS = 180_000;
 
 /**
- * Starts a real browser with a temporary profile: the one that CHROME_BIN names, else one that is installed, else
- * Debian's Chromium in a container of the stage.
+ * Starts a browser with a temporary profile. It tries CHROME_BIN, then an installed browser, then Debian's
+ * Chromium in a container.
  */
 export async function openBrowser(stage: Stage, progress: (line: string) => void): Promise<Browser> {
   const executablePath = process.env['CHROME_BIN'] || (await firstFound());

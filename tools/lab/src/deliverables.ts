@@ -1,11 +1,11 @@
-/** A file that the lab leaves behind, and what it shows. */
+/** An output file of the lab, with its caption. */
 export interface Deliverable {
-  /** From the report's directory, with `/`. */
+  /** A POSIX path relative to the report's directory. */
   readonly path: string;
   readonly shows: string;
 }
 
-/** What each task has to leave behind, in the order of the tasks. */
+/** The files that each task must produce, indexed by task number. */
 export const DELIVERABLES: readonly (readonly Deliverable[])[] = [
   [
     { path: 'task-0/stats.png', shows: 'stats page with both nodes' },

@@ -14,7 +14,7 @@ try {
   const notebook = await play(NEW_REPORT_DIRECTORY, log);
   await notebook.write(FIGURES_FILE, `${JSON.stringify(await measure(log), null, 2)}\n`);
   await notebook.write('README.md', await reportOn(NEW_REPORT_DIRECTORY));
-  // The last report stays until there is another.
+  // Replace the previous report only once the new one is complete.
   await rm(REPORT_DIRECTORY, { recursive: true, force: true });
   await rename(NEW_REPORT_DIRECTORY, REPORT_DIRECTORY);
   console.log(`\nAll checks passed. Report: ${relative(WORKSPACE, REPORT_DIRECTORY)}/README.md`);

@@ -2,12 +2,12 @@ import { mkdir, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
 
-/** The directory that the lab writes to: what it was given, without traces of this machine. */
+/** Writes the lab's output files, and redacts machine-specific text in them. */
 export class Notebook {
   readonly directory: string;
   readonly #hidden: readonly (readonly [text: string, placeholder: string])[];
 
-  /** @param hidden further texts of this machine -> what is written in their place; longer ones first */
+  /** @param hidden maps additional strings to redact to their placeholders, longest first */
   static async open(directory: string, hidden: Readonly<Record<string, string>>): Promise<Notebook> {
     await rm(directory, { recursive: true, force: true });
     await mkdir(directory, { recursive: true });
@@ -30,7 +30,7 @@ export class Notebook {
   }
 }
 
-/** Every file in a directory and those in it, with `/` -> its size in bytes. */
+/** Lists a directory recursively, and maps each relative file path to its size in bytes. */
 export async function filesIn(directory: string): Promise<Map<string, number>> {
   const files = new Map<string, number>();
   for (const entry of await readdir(directory, { withFileTypes: true, recursive: true })) {

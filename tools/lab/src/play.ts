@@ -10,9 +10,9 @@ import { WORKSPACE } from './places.ts';
 import { TASKS } from './tasks/tasks.ts';
 
 /**
- * Plays every task in its order, each with containers of its own, and leaves every deliverable in a directory.
- * @param directory is made empty first
- * @throws LabError, TestkitError when something that is to be shown does not hold
+ * Runs the tasks in order, each in a new cluster, and writes their deliverables.
+ * @param directory the output directory, which is emptied first
+ * @throws LabError, TestkitError if a check fails
  */
 export async function play(directory: string, log: (line: string) => void): Promise<Notebook> {
   const notebook = await Notebook.open(directory, await tracesOfEngine());
@@ -33,7 +33,7 @@ export async function play(directory: string, log: (line: string) => void): Prom
   return notebook;
 }
 
-/** Where the engine has its files is no part of a report. */
+/** Returns the engine's host paths, which are redacted from the report. */
 async function tracesOfEngine(): Promise<Record<string, string>> {
   const { docker } = await connectEngine({ workspace: WORKSPACE });
   const { DockerRootDir } = (await docker.info()) as { DockerRootDir?: string };

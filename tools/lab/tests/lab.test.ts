@@ -9,7 +9,7 @@ import { filesIn } from '../src/notebook.ts';
 import { WORKSPACE } from '../src/places.ts';
 import { play } from '../src/play.ts';
 
-/** A limit for what hangs, in ms: a browser may have to be installed, and seven tasks are played. */
+/** This timeout allows for installing a browser and running all seven tasks. */
 const LIMIT_MS = 1_800_000;
 
 let stage: Stage;

@@ -1,9 +1,9 @@
-/** What is read of the Engine API's answer to "list containers". */
+/** The relevant fields of the Engine API's container list. */
 interface Listed {
   readonly Id: string;
   readonly Image: string;
   readonly Command: string;
-  /** s since the epoch. */
+  /** Seconds since the epoch. */
   readonly Created: number;
   readonly Status: string;
   readonly Ports: readonly Port[];
@@ -20,7 +20,7 @@ interface Port {
 const COMMAND_LENGTH = 20;
 
 /**
- * The running containers as `docker ps` prints them, from what the Engine API answers: no docker client has to be there.
+ * Formats the Engine API's container list like `docker ps`, so that the Docker CLI is not required.
  * @param now ms since the epoch
  */
 export function dockerPs(containers: readonly Listed[], now: number): string {
@@ -52,7 +52,7 @@ function portOf({ IP, PrivatePort, PublicPort, Type }: Port): string {
   return PublicPort === undefined ? inside : `${IP}:${PublicPort}->${inside}`;
 }
 
-/** As docker's client words it (go-units, HumanDuration), up to an hour. */
+/** Matches the Docker CLI's wording (HumanDuration in go-units) for durations up to an hour. */
 function age(s: number): string {
   if (s < 1) return 'Less than a second';
   if (s < 2) return '1 second';

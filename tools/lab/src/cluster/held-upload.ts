@@ -3,27 +3,27 @@ import { request } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { type Balancer, until } from '@rollcall/testkit';
 
-/** A request that is in flight in a certain node until it is ended. */
+/** An upload that stays in flight on a specific node until the caller completes it. */
 export interface HeldUpload {
-  /** @returns the answer's status and text */
+  /** Completes the upload. @returns the response's status and body */
   end(): Promise<string>;
-  /** Gives it up without an answer. */
+  /** Aborts the upload without waiting for a response. */
   abandon(): void;
 }
 
-/** Finds the node by its sticky cookie, and begins to send it a body. */
+/** Obtains the node's sticky cookie, and starts an upload with it. */
 export async function holdUpload(ha: Balancer, node: string): Promise<HeldUpload> {
   const cookie = await until(`a cookie of ${node}`, async () => {
-    const answer = await ha.get();
-    if (answer.json<{ host: string }>().host !== node) return undefined;
-    return (answer.headers['set-cookie'] ?? []).map((line) => line.split(';')[0]).join('; ');
+    const response = await ha.get();
+    if (response.json<{ host: string }>().host !== node) return undefined;
+    return (response.headers['set-cookie'] ?? []).map((line) => line.split(';')[0]).join('; ');
   });
   const outgoing = request(`${ha.url}/echo`, { method: 'POST', headers: { cookie }, agent: false });
-  const answer = once(outgoing, 'response').then(
+  const response = once(outgoing, 'response').then(
     async ([incoming]) => `${incoming.statusCode} ${await text(incoming)}`,
   );
-  // Whoever ends it gets the error; until then it must not end the process.
-  answer.catch(() => undefined);
+  // Prevent an unhandled rejection. `end()` reports the error.
+  response.catch(() => undefined);
   outgoing.on('error', () => undefined);
   outgoing.write('half of it, ');
   await until(`a request in flight in ${node}`, async () =>
@@ -32,7 +32,7 @@ export async function holdUpload(ha: Balancer, node: string): Promise<HeldUpload
   return {
     end: async () => {
       outgoing.end('and the other half');
-      return await answer;
+      return await response;
     },
     abandon: () => void outgoing.destroy(),
   };

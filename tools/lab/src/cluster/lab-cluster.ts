@@ -15,24 +15,24 @@ import { LIST_PROCESSES, type Process, parseProcesses } from './process-tree.ts'
 import { pictureOfStats, type Shown } from './stats-page.ts';
 
 const STATS_PORT = 1936;
-/** A limit for what hangs, more than the longest drain: no node is killed for a machine that is busy. */
+/** This timeout exceeds the longest drain, so that a busy machine never causes a node to be killed. */
 const STOP_LIMIT_SECONDS = 360;
 
-/** What every task works with. */
+/** The resources that all tasks share. */
 export interface Tools {
   readonly notebook: Notebook;
   readonly browser: Browser;
-  /** Gets a line for each step. */
+  /** Reports progress. */
   readonly log: (line: string) => void;
 }
 
-/** The containers of one task, and the files that the report wants of them. */
+/** Runs the containers of one task, and saves their output for the report. */
 export class LabCluster {
   readonly cluster: Cluster;
   readonly #directory: string;
   readonly #tools: Tools;
 
-  /** @param directory of the deliverables: `task-N` */
+  /** @param directory the subdirectory for the deliverables, such as `task-1` */
   static async open(directory: string, tools: Tools): Promise<LabCluster> {
     return new LabCluster(await Cluster.open(`lab-${directory}`), directory, tools);
   }
@@ -55,7 +55,7 @@ export class LabCluster {
     return await this.cluster.web(name, { name: await this.#containerName(name), ...options });
   }
 
-  /** `docker stop`: the node goes by itself, and nothing in it has to be killed. */
+  /** Stops a node like `docker stop`, and checks that it exits cleanly. */
   async stop({ name, container }: ClusterNode): Promise<void> {
     const exitCode = await container.stop({ timeoutSeconds: STOP_LIMIT_SECONDS });
     hold(exitCode === 0, `${name} exits with code 0 on docker stop`, exitCode);
@@ -66,7 +66,7 @@ export class LabCluster {
     this.#tools.log(`  ${line}`);
   }
 
-  /** Waits until these nodes, and no others, are in service in every place that shows them, and answer. */
+  /** Waits until exactly these nodes appear in `/nodes`, haproxy.cfg and the stats page, and serve requests. */
   async untilInService(ha: Balancer, ...names: readonly string[]): Promise<void> {
     const everywhere = {
       '/nodes': names,
@@ -92,7 +92,7 @@ export class LabCluster {
     this.log(`wrote ${file}`);
   }
 
-  /** The real stats page in a real browser, showing these servers in these states. */
+  /** Saves a screenshot of the stats page once it shows these servers in these states. */
   async savePicture(file: string, ha: Balancer, shown: Readonly<Record<string, Shown>>): Promise<void> {
     const url = `http://127.0.0.1:${ha.container.port(STATS_PORT)}`;
     await this.save(file, await pictureOfStats(this.#tools.browser, url, shown));
@@ -116,7 +116,7 @@ export class LabCluster {
     await this.save(file, dockerPs(containers, Date.now()));
   }
 
-  /** As `docker inspect` prints it, without the key that the cluster was given. */
+  /** Saves the equivalent of `docker inspect`, with the gossip key redacted. */
   async saveInspect(file: string, { container }: ClusterNode): Promise<void> {
     const text = JSON.stringify([await container.inspect()], null, 4)
       .replaceAll(this.cluster.gossipKey, '<gossip key>')
@@ -130,7 +130,7 @@ export class LabCluster {
     throw new TestkitError('NOT_THERE', `The processes of ${name} could not be listed: ${stderr}`);
   }
 
-  /** The report's name where it is free: another cluster on this engine may have it. */
+  /** Uses the name from the report, unless another container on the engine already has it. */
   async #containerName(name: string): Promise<string> {
     const there = await this.cluster.stage.docker.listContainers({ all: true });
     const taken = there.some(({ Names }) => Names.includes(`/${name}`));

@@ -5,7 +5,7 @@ export interface Process {
   readonly command: string;
 }
 
-/** Prints every process of a container but itself: `pid`, tab, its parent's, tab, its words. */
+/** Prints the PID, parent PID and command line of every other process in a container, separated by tabs. */
 export const LIST_PROCESSES = `
   const { readdirSync, readFileSync } = require('node:fs');
   for (const pid of readdirSync('/proc').filter((name) => /^\\d+$/.test(name) && name !== String(process.pid))) {
@@ -26,7 +26,7 @@ export function parseProcesses(listed: string): Process[] {
     });
 }
 
-/** The tree below process 1, a line each, as `ps --forest` draws it. */
+/** Formats the process tree like `ps --forest`. */
 export function processTree(processes: readonly Process[]): string {
   const lines = ['  PID COMMAND'];
   const add = ({ pid, command }: Process, indent: string, branch: string) => {

@@ -5,12 +5,12 @@ import { LIMIT_MS } from '../browser.ts';
 
 const VIEWPORT = { width: 1280, height: 700 };
 
-/** What a server's row may say of it. */
+/** A server's state on the stats page. */
 export type Shown = 'UP' | 'MAINT';
 
 /**
- * A picture of a stats page, once it shows just these servers in these states: the picture and the check are of one
- * and the same page.
+ * Takes a screenshot of the stats page once it shows exactly these servers and states. The check and the
+ * screenshot use the same page load.
  */
 export async function pictureOfStats(
   browser: Browser,
@@ -24,7 +24,7 @@ export async function pictureOfStats(
     await until(
       what,
       async () => {
-        // Else it would load itself again after some seconds.
+        // Disable the page's automatic refresh.
         await page.goto(`${url}/;norefresh`);
         return await serversOn(page);
       },
@@ -45,7 +45,7 @@ async function serversOn(page: Page): Promise<Record<string, string>> {
     const name = anchor.slice('web/'.length);
     if (name === 'Backend') continue;
     const cells = await row.locator('td').allInnerTexts();
-    // "12s UP", "1m3s MAINT", "no check" ...
+    // The status cell contains text such as "12s UP", "1m3s MAINT" or "no check".
     const state = cells.find((cell) => /\b(UP|DOWN|MAINT|DRAIN|NOLB|no check)\b/.test(cell)) ?? '';
     servers[name] = state.trim().replace(/^\S*\d[smhd] /, '');
   }

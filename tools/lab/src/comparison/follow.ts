@@ -22,30 +22,30 @@ import { Cluster, until } from '@rollcall/testkit';
 import type { Way } from './ways.ts';
 
 export interface FollowOptions extends Required<Pick<LoadOptions, 'rate' | 'mix'>> {
-  /** Those that stay. */
+  /** The number of nodes that run throughout. */
   readonly nodes: number;
-  /** In each, two nodes join, one of them is stopped and the other is killed. */
+  /** In each round, two nodes join, then one is stopped and the other is killed. */
   readonly rounds: number;
-  /** Left to each change after the balancer has followed it, in ms: some losses come after. */
+  /** The pause after the balancer has applied a change, because some losses occur later. */
   readonly settleMs: number;
 }
 
-/** How a balancer followed changes of its nodes, as clients saw it. */
+/** The effects of membership changes, as clients observed them. */
 export interface Followed extends Timings {
-  /** From `docker kill` to the end of the last request that it harmed or delayed, in ms; 0 where none was. */
+  /** From `docker kill` until the last lost, retried or delayed request finished, in ms; 0 if there was none. */
   readonly killToLastHarm: readonly number[];
   /** The steps from a ready app to its first response, for nodes that log them. */
   readonly sinceReady: readonly Stage[];
   readonly changes: readonly DisturbanceRow[];
-  /** What was lost or sent twice without an excuse. */
+  /** The avoidable losses and retries. */
   readonly broken: readonly Harmed[];
   readonly sent: number;
 }
 
-/** A request that took so long was waiting for a node that was not there. */
+/** A request that exceeds this duration is assumed to have waited for a dead node. */
 const DELAYED_MS = 500;
 
-/** Puts one way under load while single nodes join, are stopped and are killed, one change at a time. */
+/** Puts a setup under load while nodes join, stop and are killed, one change at a time. */
 export async function follow(way: Way, options: FollowOptions): Promise<Followed> {
   const { nodes, rounds, rate, mix, settleMs } = options;
   const cluster = await Cluster.open('comparison');
@@ -127,6 +127,6 @@ export function account(
   };
 }
 
-/** Requests of a change that were lost or sent twice. */
+/** Counts the lost and retried requests of one kind of change. */
 export const harmedIn = ({ repeated, lostIdempotent, lostOther }: DisturbanceRow): number =>
   repeated + lostIdempotent + lostOther;

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Balancer, NodeOptions } from '@rollcall/testkit';
 import { TOOL } from '../places.ts';
 
-/** For a container of the real images that runs this in place of its services, with what is in the directory `naive`. */
+/** Returns options that copy in the `naive` directory, and run a command instead of the image's s6 services. */
 export async function naively(
   cmd: readonly string[],
   env: Record<string, string> = {},
@@ -25,7 +25,7 @@ export async function naiveConfig(ha: Balancer): Promise<string> {
   return (await ha.container.readFile('/naive/haproxy.cfg')) ?? '';
 }
 
-/** The names in its `server` lines, sorted. */
+/** Returns the sorted server names in a haproxy.cfg. */
 export function serversIn(config: string): string[] {
   return [...config.matchAll(/^ {2}server (\S+)/gm)].map(([, name = '']) => name).sort();
 }

@@ -1,17 +1,16 @@
 import type { Balancer, Cluster, TestContainer } from '@rollcall/testkit';
 import { naiveBalancer, naiveConfig, naiveNode, serversIn } from './naive.ts';
 
-/** A way to have a balancer follow its nodes. All run the same demo app, from the same image. */
+/** A service discovery setup to compare. All setups run the same demo app from the same image. */
 export interface Way {
   readonly name: string;
   balancer(cluster: Cluster): Promise<Balancer>;
-  /** As `docker run`: resolves when the container has started, not when it serves. */
+  /** Starts a node. It resolves when the container has started, without waiting for readiness. */
   node(cluster: Cluster, name: string): Promise<TestContainer>;
-  /** The nodes that the balancer sends requests to, sorted; absent where it cannot be asked. */
+  /** Returns the sorted names of the nodes in rotation. Omitted if the balancer cannot report them. */
   servers?(balancer: Balancer): Promise<string[]>;
 }
 
-/** This project. */
 export const rollcall: Way = {
   name: 'Rollcall',
   balancer: (cluster) => cluster.balancer(),
@@ -20,7 +19,7 @@ export const rollcall: Way = {
     (await balancer.stats()).flatMap(({ server, status }) => (status.startsWith('UP') ? server : [])).sort(),
 };
 
-/** A script on each membership event that writes haproxy.cfg and restarts HAProxy. */
+/** Rewrites haproxy.cfg and restarts HAProxy on every membership event. */
 export const naive: Way = {
   name: 'render and restart',
   balancer: async (cluster) => cluster.balancer('ha', await naiveBalancer('follow-members')),

@@ -11,20 +11,20 @@ const OPTIONS = {
   settleMs: 2_000,
 };
 
-/** Of a kind of change: the requests under way until it had been followed, and those lost or sent twice. */
+/** For each kind of change, the number of requests in flight during it, and how many were lost or retried. */
 type Changes = Readonly<Record<string, { readonly requests: number; readonly failed: number }>>;
 
-/** The naive way and Rollcall, by the kind of change: `join`, `stop`, `kill`. */
+/** Compares the naive approach with Rollcall by kind of change: `join`, `stop` and `kill`. */
 export interface Comparison {
   /** Requests per second. */
   readonly rate: number;
   readonly naive: Changes;
   readonly rollcall: Changes;
-  /** From `docker run` of a node to the first right answer from it that came back, in ms. */
+  /** The median time from `docker run` to a node's first successful response. */
   readonly firstAnswerMs: { readonly naive: number; readonly rollcall: number };
 }
 
-/** The same load on both while nodes join, one is stopped and one is killed. */
+/** Applies the same load to both setups while two nodes join, one is stopped and one is killed. */
 export async function compare(log: (line: string) => void): Promise<Comparison> {
   log('  the naive approach under load: join, stop, kill');
   const naively = await follow(naive, OPTIONS);

@@ -2,13 +2,13 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { WORKSPACE } from '../places.ts';
 
-/** Installs Debian's packages. With another salt it differs from all that the engine has cached. */
+/** Returns a command that installs Debian packages. A new salt invalidates the build cache. */
 export function aptInstall(packages: readonly string[], salt = ''): string {
   const install = `DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends ${packages.join(' ')}`;
   return `: ${salt}; apt-get update && ${install} && rm -rf /var/lib/apt/lists/*`;
 }
 
-/** What the bottom image installs. */
+/** Returns the packages that rollcall/os installs. */
 export async function packagesOfOs(): Promise<string[]> {
   const dockerfile = await readFile(join(WORKSPACE, 'images/os/Dockerfile'), 'utf8');
   const [, packages] = /install --yes (.*); \\$/m.exec(dockerfile) ?? [];
@@ -16,7 +16,7 @@ export async function packagesOfOs(): Promise<string[]> {
   return packages.split(' ');
 }
 
-/** From Debian to the end in one Dockerfile that shares nothing; our own files come from one of our images. */
+/** A single Dockerfile that shares no layers above Debian. It copies Rollcall's files from `image`. */
 export const flatDockerfile = (image: string, packages: readonly string[], salt?: string): string =>
   `FROM rollcall/debian:trixie
 RUN ${aptInstall(packages, salt)}

@@ -1,13 +1,13 @@
 import type { Docker } from '@rollcall/engine';
 
-/** What dockerode has and its types lack. */
+/** A dockerode method that is missing from its type declarations. */
 interface WithGetImages {
   getImages(options: { names: readonly string[] }): Promise<NodeJS.ReadableStream>;
 }
 
 /**
- * Bytes of all layers of these images, before compression; a layer that several have counts once: the size of the
- * archive that `docker save` makes of them.
+ * Returns the size of the images' `docker save` archive in bytes. It measures the uncompressed layers, and
+ * counts each shared layer once.
  */
 export async function bytesOf(docker: Docker, images: readonly string[]): Promise<number> {
   const archive = await (docker as Docker & WithGetImages).getImages({ names: images });

@@ -13,10 +13,10 @@ const PACKAGE = 'tree';
 const FAMILY = ['rollcall/os', 'rollcall/base', 'rollcall/haproxy', 'rollcall/webapp'];
 const LEAVES = ['rollcall/haproxy', 'rollcall/webapp'];
 
-/** What it takes to have all images again after a package was added at one place. */
+/** The cost of rebuilding the affected images after adding a package to one Dockerfile. */
 export interface Rebuild {
   readonly seconds: number;
-  /** Of layers that are new: what a registry gets and every host pulls, before compression. */
+  /** The uncompressed size of the new layers, which every host must pull. */
   readonly newBytes: number;
 }
 
@@ -24,12 +24,12 @@ export interface ImageFigures {
   readonly package: string;
   readonly rebuild: { readonly base: Rebuild; readonly haproxy: Rebuild; readonly flat: Rebuild };
   readonly sizes: readonly { readonly image: string; readonly bytes: number }[];
-  /** The balancer's and the web node's image together: sharing layers, and flattened. */
+  /** The combined size of the balancer and web images in bytes, with shared layers and flattened. */
   readonly together: { readonly layered: number; readonly flattened: number };
   readonly flattened: readonly { readonly image: string; readonly layered: number; readonly bytes: number }[];
 }
 
-/** Builds, flattens and weighs images of its own, made from the real ones. */
+/** Builds, flattens and measures temporary variants of the real images. */
 export async function measureImages(log: (line: string) => void): Promise<ImageFigures> {
   const stage = await Stage.open('lab-images');
   try {
@@ -44,7 +44,7 @@ async function measureOn(stage: Stage, engine: Engine, log: (line: string) => vo
   const install = `RUN ${aptInstall([PACKAGE], stage.id)}`;
 
   let built = 0;
-  /** One of the real images, with a change of its Dockerfile. */
+  /** Builds one of the real images with a modified Dockerfile. */
   const build = async (image: string, what: RegExp, by: string): Promise<string> => {
     const project = await readImageProject(join(WORKSPACE, 'images', image));
     const dockerfile = project.dockerfile.replace(what, by);
@@ -91,7 +91,7 @@ async function measureOn(stage: Stage, engine: Engine, log: (line: string) => vo
     package: PACKAGE,
     rebuild: { base, haproxy, flat },
     sizes,
-    // Flattened, they share nothing.
+    // Flattened images share no layers, so their sizes add up.
     together: {
       layered: await bytesOf(docker, LEAVES),
       flattened: flattened.reduce((sum, { bytes }) => sum + bytes, 0),
@@ -100,7 +100,7 @@ async function measureOn(stage: Stage, engine: Engine, log: (line: string) => vo
   };
 }
 
-/** As `docker export | docker import` does: one layer, which no other image has. */
+/** Flattens an image into one unshared layer, like `docker export | docker import`. */
 async function flatten(stage: Stage, image: string): Promise<string> {
   const reference = referenceFor(stage, `flattened-${image.replace('/', '-')}`);
   const container = await stage.docker.createContainer({ Image: image, Labels: stage.labels });

@@ -7,7 +7,7 @@ import { measureOneSeed, measureSingleEvents, type OneSeed, type SingleEvents } 
 
 /** All figures of the report, and what they were measured on. */
 export interface Figures {
-  /** Day, as 2026-01-31. */
+  /** An ISO 8601 date, such as 2026-01-31. */
   readonly day: string;
   readonly cores: number;
   readonly engine: string;

@@ -4,7 +4,7 @@ import { hold } from '../errors.ts';
 
 const NODES = ['s1', 's2'];
 
-/** What a node does that can only join through a balancer that is down. */
+/** The result of starting an agent whose only seed is down. */
 export interface OneSeed {
   readonly exitCode: number;
   readonly lastLine: string;
@@ -23,7 +23,7 @@ export async function measureOneSeed(): Promise<OneSeed> {
   }
 }
 
-/** What is left in haproxy.cfg when it is rendered from each event alone and two nodes join together. */
+/** The haproxy.cfg that results if two nodes join together and only the latest event is rendered. */
 export interface SingleEvents {
   readonly config: string;
 }
@@ -40,8 +40,8 @@ export async function measureSingleEvents(): Promise<SingleEvents> {
     await untilAlive('ha');
     await Promise.all(NODES.map(async (name) => cluster.web(name, await naiveNode())));
     await untilAlive('ha', ...NODES);
-    // The agent gives its handler a join one to three seconds after it has seen it, both together or one by one: the last
-    // one stands.
+    // Serf passes joins to its handler after one to three seconds, batched or individually. Either way, the
+    // last one wins.
     const config = await until('a server in haproxy.cfg', () => naiveConfig(ha), {
       accept: (text) => serversIn(text).length > 0,
     });

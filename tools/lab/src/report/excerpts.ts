@@ -1,6 +1,6 @@
 const WIDTH = 150;
 
-/** The lines that have a word in them. */
+/** Returns the lines that contain a word, truncated to the page width. */
 export function linesWith(text: string, word: string): string {
   return shorter(
     text
@@ -10,7 +10,7 @@ export function linesWith(text: string, word: string): string {
   );
 }
 
-/** From the line that starts so to the next empty one. */
+/** Returns the block from the first line with this prefix to the next empty line. */
 export function blockOf(text: string, start: string): string {
   const lines = text.split('\n');
   const from = lines.findIndex((line) => line.startsWith(start));
@@ -19,7 +19,7 @@ export function blockOf(text: string, start: string): string {
   return shorter(lines.slice(from, length < 0 ? undefined : from + length).join('\n'));
 }
 
-/** Lines no longer than a page is wide. */
+/** Truncates each line to the page width. */
 export function shorter(text: string): string {
   return text
     .split('\n')
@@ -27,12 +27,12 @@ export function shorter(text: string): string {
     .join('\n');
 }
 
-/** `12.3`: of a million bytes each. */
+/** Formats bytes as decimal megabytes, such as `12.3`. */
 export function megabytes(bytes: number): string {
   return (bytes / 1e6).toFixed(1);
 }
 
-/** `1.7`, of ms. */
+/** Formats milliseconds as seconds, such as `1.7`. */
 export function seconds(ms: number): string {
   return (ms / 1_000).toFixed(1);
 }

@@ -7,14 +7,13 @@ import { filesIn } from '../notebook.ts';
 import { TOOL } from '../places.ts';
 import { blockOf, linesWith, megabytes, seconds, shorter } from './excerpts.ts';
 
-/** In the report's directory, so that the report can be written from that alone. */
+/** The figures are stored alongside the report, so that it can be regenerated without running the lab. */
 export const FIGURES_FILE = 'figures.json';
 const TEMPLATES = join(TOOL, 'report');
 const SUFFIX = '.md.hbs';
 
 /**
- * The text of README.md in a directory where the lab was played: from the templates, its files and its figures, and
- * nothing else.
+ * Renders README.md from the templates and the files and figures in a lab output directory.
  * @throws TemplateError
  */
 export async function reportOn(directory: string): Promise<string> {
@@ -25,7 +24,7 @@ export async function reportOn(directory: string): Promise<string> {
   const text = (path: string) => texts.get(path);
   const template = compileTemplate<object>(README, {
     file: `README${SUFFIX}`,
-    // It is Markdown, of our own files.
+    // The output is Markdown and the input is trusted, so nothing is escaped.
     escape: (value) => value,
     partials,
     helpers: {
@@ -48,7 +47,7 @@ function delivered(task: number): string {
   return `Files: ${links.join(', ')}.`;
 }
 
-/** `README` and what it includes, by their names. */
+/** Reads the `README` template and its partials, keyed by name. */
 async function readTemplates(): Promise<Record<string, string>> {
   const names = (await readdir(TEMPLATES)).filter((name) => name.endsWith(SUFFIX));
   return Object.fromEntries(

@@ -5,7 +5,7 @@ import { hold } from '../errors.ts';
 
 const PORT = 3000;
 
-/** Logs each request. It would wait for a log that takes no more. */
+/** An app that logs each request, and would block if its output were not consumed. */
 const APP = `require('node:http').createServer((request, response) => {
   console.log(request.method, request.url, response.statusCode);
   response.end();
@@ -16,7 +16,7 @@ const APP = `require('node:http').createServer((request, response) => {
 const REQUESTS = { up: 20, down: 200, restarted: 20 };
 type Phase = keyof typeof REQUESTS;
 
-/** A node pushes its logs to a collector that is stopped and started again: all lines come, in order. */
+/** Checks that a node's log lines all arrive in order, even if the collector is stopped and restarted. */
 export async function collectLogs(lab: LabCluster): Promise<void> {
   const { stage, network } = lab.cluster;
   const collector = await LogCollector.create(stage, await collectorImage(stage), network);
@@ -25,7 +25,7 @@ export async function collectLogs(lab: LabCluster): Promise<void> {
     env: {
       ROLLCALL_SYSLOG: 'tcp://logs',
       ROLLCALL_COMMAND: 'node /app/server.cjs',
-      // A check by HTTP would be among the requests.
+      // An HTTP health check would appear among the logged requests.
       ROLLCALL_CHECK: 'tcp',
     },
     files: { '/app/server.cjs': APP },
@@ -36,17 +36,17 @@ export async function collectLogs(lab: LabCluster): Promise<void> {
   const untilCollected = (line: string) =>
     until(`"${line}" at the collector`, async () => (await collector.textsOf('app')).includes(line));
 
-  const up = await ask(url, 'up');
+  const up = await sendRequests(url, 'up');
   await untilCollected(lineOf('up', REQUESTS.up));
   lab.log('the collector is stopped');
   await collector.stop();
-  const down = await ask(url, 'down');
+  const down = await sendRequests(url, 'down');
   await until('s3 to log that the collector is unreachable', async () =>
     (await s3.container.logs()).includes('is unreachable'),
   );
   lab.log('the collector is restarted');
   await collector.start();
-  const restarted = await ask(url, 'restarted');
+  const restarted = await sendRequests(url, 'restarted');
   await untilCollected(lineOf('restarted', REQUESTS.restarted));
 
   const ids = (await collector.received()).map(({ sequenceId }) => sequenceId);
@@ -56,15 +56,15 @@ export async function collectLogs(lab: LabCluster): Promise<void> {
     'all lines arrived in order',
     came,
   );
-  const asked = (Object.keys(REQUESTS) as Phase[]).flatMap(linesOf);
-  const collected = [...new Set(await collector.textsOf('app'))].filter((line) => asked.includes(line));
-  hold(isDeepStrictEqual(collected, asked), 'each request has its line at the collector', collected);
-  // The engine may be a moment behind.
+  const expected = (Object.keys(REQUESTS) as Phase[]).flatMap(linesOf);
+  const collected = [...new Set(await collector.textsOf('app'))].filter((line) => expected.includes(line));
+  hold(isDeepStrictEqual(collected, expected), 'each request has its line at the collector', collected);
+  // The engine's log may lag slightly.
   await until('each request in docker logs', async () => {
     const logged = (await s3.container.logs()).split('\n').map((line) => line.replace(/^app: /, ''));
     return isDeepStrictEqual(
-      logged.filter((line) => asked.includes(line)),
-      asked,
+      logged.filter((line) => expected.includes(line)),
+      expected,
     );
   });
 
@@ -77,8 +77,8 @@ export async function collectLogs(lab: LabCluster): Promise<void> {
 
 const HEADER = row('collector', 'responses', 'slowest');
 
-/** One after the other. @returns a row on how they were answered */
-async function ask(url: string, phase: Phase): Promise<string> {
+/** Sends a phase's requests sequentially. @returns a table row with their count and the slowest response time */
+async function sendRequests(url: string, phase: Phase): Promise<string> {
   let slowestMs = 0;
   for (let number = 1; number <= REQUESTS[phase]; number += 1) {
     const from = performance.now();

@@ -9,7 +9,7 @@ import { collectLogs } from './collect-logs.ts';
 
 type Task = (lab: LabCluster) => Promise<void>;
 
-/** The starting point: a balancer and two nodes behind it. A third one pushes its logs to a central place. */
+/** Starts a balancer with two nodes. A third node ships its logs to a collector. */
 async function task0(lab: LabCluster): Promise<void> {
   const ha = await lab.balancer();
   await lab.web('s1');
@@ -19,7 +19,7 @@ async function task0(lab: LabCluster): Promise<void> {
   await collectLogs(lab);
 }
 
-/** Several processes in one container; one that dies comes back; the container stops cleanly. */
+/** Shows that s6 supervises several processes, restarts killed ones, and stops the container cleanly. */
 async function task1(lab: LabCluster): Promise<void> {
   const ha = await lab.balancer();
   const s1 = await lab.web('s1');
@@ -47,7 +47,7 @@ async function task1(lab: LabCluster): Promise<void> {
   for (const node of [s1, ha]) await lab.stop(node);
 }
 
-/** Waits until all services are there: their commands appear one after the other. */
+/** Saves the process tree once all of these commands are running, because they do not start simultaneously. */
 async function saveTree(file: string, lab: LabCluster, node: ClusterNode, commands: string[]): Promise<void> {
   const processes = await until(
     `${commands.join(', ')} in ${node.name}`,
@@ -57,7 +57,7 @@ async function saveTree(file: string, lab: LabCluster, node: ClusterNode, comman
   await lab.save(file, processTree(processes));
 }
 
-/** One cluster, whoever starts first; the balancer may be away. */
+/** Shows that nodes form one cluster in any start order, even without a balancer. */
 async function task2(lab: LabCluster): Promise<void> {
   const s1 = await lab.web('s1');
   const s2 = await lab.web('s2');
@@ -77,7 +77,7 @@ async function task2(lab: LabCluster): Promise<void> {
   for (const node of [ha, s1, s2]) await lab.saveLogs(`docker-logs-${node.name}.txt`, node);
 }
 
-/** Waits until a node knows of just these, itself included, to be alive. */
+/** Waits until a node sees exactly these members as alive, including itself. */
 async function untilKnown(lab: LabCluster, node: ClusterNode, names: readonly string[]): Promise<void> {
   await until(
     `only ${names.join(', ')} alive for ${node.name}`,
@@ -92,9 +92,9 @@ async function untilKnown(lab: LabCluster, node: ClusterNode, names: readonly st
 
 const SERF_LOG = '/var/log/serf.log';
 
-/** The balancer's handler sees joins, a leave and a failure, and writes them down. */
+/** Shows that the balancer's handler logs joins, a leave and a failure. */
 async function task3(lab: LabCluster): Promise<void> {
-  // So that a failed node is soon removed.
+  // Shorten the grace period, so that a failed node is removed quickly.
   const ha = await lab.balancer({ env: { ROLLCALL_FAILED_GRACE_SECONDS: '2' } });
   await lab.untilInService(ha);
   const before = await ha.container.logs();
@@ -108,7 +108,7 @@ async function task3(lab: LabCluster): Promise<void> {
   await lab.saveLogs('docker-logs-s1.txt', s1);
 
   const s2 = await lab.web('s2');
-  // One that stays: the balancer does not remove its last server.
+  // Keep one node running, because the balancer does not remove its last server.
   await lab.web('s3');
   await lab.untilInService(ha, 's1', 's2', 's3');
   await lab.stop(s1);
@@ -125,14 +125,14 @@ async function untilWritten(ha: Balancer, line: RegExp): Promise<void> {
   });
 }
 
-/** haproxy.cfg follows from the template and the members. */
+/** Shows that haproxy.cfg is rendered from the template and the members. */
 async function task4(lab: LabCluster): Promise<void> {
   const { ha, s1, s2 } = await saveConfigs(lab);
   await lab.saveDockerPs('docker-ps.txt');
   for (const node of [ha, s1, s2]) await lab.saveInspect(`docker-inspect-${node.name}.json`, node);
 }
 
-/** `/nodes` has a file for each registered node; one that stops goes from there and from haproxy.cfg. */
+/** Shows that `/nodes` has a file per node, and that a stopped node is removed from it and from haproxy.cfg. */
 async function task5(lab: LabCluster): Promise<void> {
   const { ha, s1, s2 } = await saveConfigs(lab);
   await lab.saveNodes('nodes-before.txt', ha);
@@ -145,7 +145,7 @@ async function task5(lab: LabCluster): Promise<void> {
   await lab.saveDockerPs('docker-ps-after.txt');
 }
 
-/** Starts `ha`, `s1` and `s2`, one after the other, and saves haproxy.cfg after each: it has just the servers there are. */
+/** Starts `ha`, `s1` and `s2` sequentially, and saves haproxy.cfg once it reflects each of them. */
 async function saveConfigs(lab: LabCluster): Promise<{ ha: Balancer; s1: ClusterNode; s2: ClusterNode }> {
   const ha = await lab.balancer();
   await lab.untilInService(ha);
@@ -159,10 +159,10 @@ async function saveConfigs(lab: LabCluster): Promise<{ ha: Balancer; s1: Cluster
   return { ha, s1, s2 };
 }
 
-/** More than the limits of a picture together: the request ends as soon as that is there. */
+/** Long enough to take a screenshot on a busy machine. The held request completes right after that. */
 const DRAIN_SECONDS = 300;
 
-/** Traffic follows at once: one, two, three nodes, then `s1` is stopped: shown as leaving, then gone. */
+/** Shows that traffic follows membership: three nodes join, then `s1` drains and is removed. */
 async function task6(lab: LabCluster): Promise<void> {
   const ha = await lab.balancer();
   const s1 = await lab.web('s1', { env: { ROLLCALL_DRAIN_SECONDS: String(DRAIN_SECONDS) } });
@@ -178,11 +178,11 @@ async function task6(lab: LabCluster): Promise<void> {
   const upload = await holdUpload(ha, 's1');
   try {
     const stopped = lab.stop(s1);
-    // It is waited for below; until then a failure must not end the process.
+    // Prevent an unhandled rejection until the promise is awaited below.
     stopped.catch(() => undefined);
     await saveStep(lab, ha, '4-s1-leaving', { s1: 'MAINT', s2: 'UP', s3: 'UP' });
-    const answer = await upload.end();
-    hold(/^200 .*"host":"s1"/.test(answer), 's1 completes the in-flight request', answer);
+    const response = await upload.end();
+    hold(/^200 .*"host":"s1"/.test(response), 's1 completes the in-flight request', response);
     await stopped;
   } finally {
     upload.abandon();
@@ -201,5 +201,5 @@ async function saveStep(
   await lab.saveDockerPs(`docker-ps-${step}.txt`);
 }
 
-/** In their order. Each has a cluster of its own. */
+/** The tasks in order. Each runs in a separate cluster. */
 export const TASKS: readonly Task[] = [task0, task1, task2, task3, task4, task5, task6];
