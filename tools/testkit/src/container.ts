@@ -20,7 +20,7 @@ import { until } from './until.ts';
 /** The streams of an attached container, as `docker run --interactive` has them. */
 export interface Attached {
   readonly input: Writable;
-  /** Ends when the container does. */
+  /** The stream closes when the container exits. */
   readonly output: AsyncIterable<OutputLine>;
 }
 
@@ -43,18 +43,17 @@ export class TestContainer {
     this.#started = await this.inspect();
   }
 
-  /** For a container that was created `attachable`. Attach before the start to get all output. */
+  /** Requires the `attachable` option. Attach before starting the container to receive all output. */
   async attach(): Promise<Attached> {
     const streams = { stream: true, stdin: true, stdout: true, stderr: true };
-    // Hijacked, so that the input can end before the output.
+    // Hijack the connection, so that stdin can be closed before the output is complete.
     const connection = (await this.#container.attach({ ...streams, hijack: true })) as Duplex;
     return { input: connection, output: linesOf(connection) };
   }
 
   /**
-   * As `docker stop -t`: resolves when the container has ended. The default is longer than a node with `AMPLE_TIME`
-   * takes.
-   *
+   * Stops the container like `docker stop -t`, and waits for it to exit. The default timeout is long enough
+   * for a node with `AMPLE_TIME`.
    * @returns its exit code
    */
   async stop({ timeoutSeconds = 150 } = {}): Promise<number> {
@@ -62,12 +61,12 @@ export class TestContainer {
     return await this.waitForExit();
   }
 
-  /** As `docker kill`. Does not wait for the end. */
+  /** Sends a signal like `docker kill`, without waiting for the container to exit. */
   async kill(signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
     await this.#container.kill({ signal });
   }
 
-  /** As `docker pause`, repeated while it fails: the kernel cannot freeze a process at every moment. */
+  /** Pauses the container, and retries on failure, because the kernel cannot always freeze a process. */
   async pause(): Promise<void> {
     await until('the container to be paused', async () => {
       await this.#container.pause();
@@ -79,24 +78,24 @@ export class TestContainer {
     await this.#container.unpause();
   }
 
-  /** As `docker restart`. Published ports and the address may change. */
+  /** Restarts the container. Its published ports and address may change. */
   async restart({ timeoutSeconds = 150 } = {}): Promise<void> {
     await this.#container.restart({ t: timeoutSeconds });
     this.#started = await this.inspect();
   }
 
-  /** Resolves when the container has ended, or at once if it has. @returns its exit code */
+  /** Waits until the container has exited. @returns its exit code */
   async waitForExit(): Promise<number> {
     const { StatusCode } = await this.#container.wait();
     return StatusCode;
   }
 
-  /** Runs a command in the running container to its end, without a shell. */
+  /** Runs a command to completion in the running container, without a shell. */
   async exec(argv: readonly string[], options: { user?: string } = {}): Promise<ExecResult> {
     return await execIn(this.#container, argv, options);
   }
 
-  /** A file's text, also of a paused or ended container; undefined when there is no such file. */
+  /** Reads a text file, even from a paused or exited container; undefined if the file is missing. */
   async readFile(path: string): Promise<string | undefined> {
     const local = (await this.#procRoot()).read(path, (file) => readFileSync(file, 'utf8'));
     if (local) return local.value;
@@ -129,7 +128,7 @@ export class TestContainer {
     return (await this.output()).both;
   }
 
-  /** As `logs()`, also each stream by itself. */
+  /** Like `logs()`, but also returns stdout and stderr separately. */
   async output(): Promise<Output> {
     return await outputOf([await this.#container.logs({ follow: false, stdout: true, stderr: true })]);
   }
@@ -180,7 +179,7 @@ function parseJsonLine(line: string): Record<string, unknown> | undefined {
   }
 }
 
-/** Ignores answers of the engine with these HTTP statuses, such as 404 for an object that is already removed. */
+/** Ignores engine errors with these HTTP statuses, such as 404 for an object that is already removed. */
 export function ignoreStatus(...statuses: number[]): (error: unknown) => undefined {
   return (error) => {
     if (statuses.includes((error as { statusCode?: number }).statusCode ?? 0)) return undefined;

@@ -1,7 +1,7 @@
 export type TestkitErrorCode =
-  /** `until` gave up. */
+  /** `until` timed out. */
   | 'NOT_FULFILLED'
-  /** `request` got no complete answer. */
+  /** `request` did not receive a complete response. */
   | 'NO_ANSWER'
   /** The container does not run, or does not publish the port. */
   | 'NOT_THERE';

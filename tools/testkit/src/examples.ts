@@ -4,7 +4,7 @@ import { buildImage } from '@rollcall/engine';
 import { engineForTests } from './engine.ts';
 import type { Stage } from './stage.ts';
 
-/** Repository in a registry, such as `node` -> the local image to use instead, because tests reach no registry. */
+/** Maps a repository such as `node` to a local replacement image, because tests have no registry access. */
 type Substitutes = Readonly<Record<string, string>>;
 
 /** Copies `examples/NAME` to a temporary directory, with its registry images substituted. @returns the directory */

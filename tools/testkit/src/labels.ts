@@ -1,4 +1,4 @@
-/** The stage's ID, on everything that it makes on the engine. */
+/** Labels every resource of a stage with the stage's ID. */
 export const STAGE_LABEL = 'rollcall.test';
-/** The process that made it, as `ownerOf` writes it. */
+/** Identifies the process that created a resource, in the format of `ownerOf`. */
 export const OWNER_LABEL = 'rollcall.test.owner';

@@ -13,39 +13,37 @@ export interface ContainerOptions {
    * bridge.
    */
   readonly network?: string;
-  /** Further names of the container in `network`. */
+  /** The container's aliases in `network`. */
   readonly aliases?: readonly string[];
   /** The address of a DNS server for names outside of `network`. Default: the engine's. */
   readonly dns?: string;
   /** TCP ports in the container, each published on a free port of 127.0.0.1. */
   readonly ports?: readonly number[];
   readonly readOnly?: boolean;
-  /** Path -> mount options, such as `mode=1777,size=1m`. */
+  /** Maps paths to mount options, such as `mode=1777,size=1m`. */
   readonly tmpfs?: Readonly<Record<string, string>>;
   /** Paths of the engine's host, as `SOURCE:TARGET`. */
   readonly binds?: readonly string[];
   /** `uid[:gid]` or a name that the image knows. */
   readonly user?: string;
-  /** Written before the start. The engine refuses this together with `readOnly`. */
+  /** Files to write before the container starts. The engine rejects this in combination with `readOnly`. */
   readonly files?: ArchiveFiles;
-  /** Bytes. */
+  /** The memory limit in bytes. */
   readonly memory?: number;
   readonly capAdd?: readonly string[];
   /**
-   * Gives the container the rights of root on the machine, such as for its own engine. As `docker run --privileged`,
-   * but without the right to raise limits, which a machine that is a container itself often lacks.
+   * Grants root privileges on the host, for example to run a nested engine. Unlike `docker run --privileged`,
+   * it omits CAP_SYS_RESOURCE, which a host that is itself a container often lacks.
    */
   readonly privileged?: boolean;
-  /** Name, such as `nofile` -> soft and hard limit. */
+  /** Maps a name such as `nofile` to the value of both its soft and hard limit. */
   readonly ulimits?: Readonly<Record<string, number>>;
   readonly labels?: Readonly<Record<string, string>>;
   /** How often the image's health check runs. Default: the image's interval. */
   readonly healthCheck?: { readonly everySeconds: number } | 'never';
-  /**
-   * For `attach()`: the container has an input, which ends with the attached process. `logs()` has none of its output.
-   */
+  /** Keeps stdin open for `attach()` until the client disconnects. This also disables the container's log. */
   readonly attachable?: boolean;
-  /** As `docker run --tty`. `logs()` cannot be read then. */
+  /** Allocates a terminal, like `docker run --tty`. `logs()` does not support this. */
   readonly tty?: boolean;
 }
 
@@ -97,7 +95,7 @@ export function createOptions(
       ...(network !== undefined && { NetworkMode: network }),
       ...(options.dns !== undefined && { Dns: [options.dns] }),
     },
-    // The engine refuses aliases in another container's network.
+    // The engine rejects aliases for a container that shares another container's network.
     ...(network !== undefined &&
       !network.startsWith('container:') && {
         NetworkingConfig: { EndpointsConfig: { [network]: { Aliases: [...(options.aliases ?? [])] } } },

@@ -6,7 +6,7 @@ export function ownerOf(pid: number): string {
   return `${pid}.${startOf(pid)}@${hostname()}`;
 }
 
-/** Whether the process of an owner label has ended. False for processes of other hosts, which cannot be checked. */
+/** Whether the process in an owner label has exited. False for other hosts, which cannot be checked. */
 export function isGone(owner: string): boolean {
   if (!owner.endsWith(`@${hostname()}`)) return false;
   const pid = Number.parseInt(owner, 10);
@@ -25,7 +25,7 @@ function isRunning(pid: number): boolean {
 function startOf(pid: number): string {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-    // Field 2 is the command's name in parentheses and may hold blanks and parentheses itself.
+    // Field 2 is the command name in parentheses, and may itself contain whitespace and parentheses.
     return stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19] ?? '';
   } catch {
     return '';

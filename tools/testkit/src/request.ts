@@ -5,7 +5,7 @@ export interface RequestOptions {
   readonly method?: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string | Buffer;
-  /** Limit for the whole exchange, in ms. Default 60,000. */
+  /** The timeout for the whole exchange. Default: 60,000. */
   readonly limitMs?: number;
 }
 
@@ -18,11 +18,10 @@ export interface Answer {
 }
 
 /**
- * Sends one HTTP request on a new connection. Resolves with the complete answer, or rejects within the limit.
- *
- * Node 20's `fetch` is not used: on a published port whose container closes early it may never settle.
- *
- * @throws TestkitError `NO_ANSWER`, with the socket's or the parser's error as its cause
+ * Sends one HTTP request on a new connection. It resolves with the complete response, or rejects by the
+ * timeout.
+ * Node 20's `fetch` may never settle if the container behind a published port closes the connection early.
+ * @throws TestkitError `NO_ANSWER`, with the socket or parser error as its cause
  */
 export function request(url: string | URL, options: RequestOptions = {}): Promise<Answer> {
   const { method = 'GET', headers = {}, body, limitMs = 60_000 } = options;

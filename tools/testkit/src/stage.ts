@@ -47,7 +47,7 @@ export class Stage {
     this.id = id;
   }
 
-  /** For everything that a test makes on the engine without the stage's methods. */
+  /** Apply these labels to any resource that a test creates directly on the engine. */
   get labels(): Record<string, string> {
     return { [STAGE_LABEL]: this.id, [OWNER_LABEL]: ownerOf(process.pid) };
   }
@@ -92,13 +92,13 @@ export class Stage {
     const dockerfile = [
       'FROM rollcall/os',
       'COPY --from=rollcall/runtime /opt/rollcall/bin/node /usr/bin/',
-      // Where this Node looks for its loader and libraries.
+      // This Node binary expects its loader and libraries at this path.
       'COPY --from=rollcall/runtime /opt/rollcall/lib/ /opt/rollcall/lib/',
     ];
     return await this.image('node', dockerfile.join('\n'));
   }
 
-  /** Lets the stage remove an image. Build that with `labels`. */
+  /** Registers an image for removal when the stage closes. Build the image with `labels`. */
   ownImage(reference: string): void {
     this.#images.push(this.docker.getImage(reference));
   }
@@ -138,8 +138,8 @@ async function removeNetwork(network: Network): Promise<void> {
 }
 
 /**
- * Repeats a removal until it works. A busy engine fails to remove a container that does not end within 10 s, and a
- * network with such a container.
+ * Retries a removal until it succeeds. A busy engine fails to remove a container that does not exit within 10
+ * s, or a network that contains one.
  */
 async function untilGone(remove: () => Promise<unknown>): Promise<void> {
   await until("the engine to remove the test's resources", async () => {

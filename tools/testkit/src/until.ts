@@ -2,7 +2,7 @@ import { inspect } from 'node:util';
 import { TestkitError } from './errors.ts';
 
 export interface UntilOptions<T> {
-  /** When to give up, in ms. Default 240,000, as a busy machine may take that for a few containers. */
+  /** The timeout. Default: 240,000, because a busy machine may need that long for a few containers. */
   readonly limitMs?: number;
   /** Pause between two calls of the probe, in ms. Default: three times the probe's duration, from 50 to 300. */
   readonly everyMs?: number;
@@ -31,7 +31,7 @@ export async function until<T>(
   for (;;) {
     const startedAt = performance.now();
     const result = await probeOnce(probe, deadline - startedAt);
-    // The last answer says more than a probe that hangs.
+    // The previous result is more informative than a hung probe.
     if (result !== 'hangs' || seen === 'none') seen = result;
     if (isValue(result) && accept(result.value)) return result.value as NonNullable<T>;
     const pauseMs = everyMs ?? pauseAfter(performance.now() - startedAt);

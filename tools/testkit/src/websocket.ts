@@ -24,8 +24,8 @@ export class Websocket {
   #wake: () => void = () => {};
 
   /**
-   * @param limitMs limit for opening, and then for silence of the other side
-   * @throws Error with the connection's `code`, or with the answer that refused the websocket
+   * @param limitMs the timeout for the handshake, and then the idle timeout
+   * @throws Error with the connection's `code`, or with the status of a rejected upgrade
    */
   static open(url: URL, { limitMs = 120_000 } = {}): Promise<Websocket> {
     const key = randomBytes(16).toString('base64');
@@ -39,13 +39,13 @@ export class Websocket {
       const outgoing = request(url, { headers, agent: false });
       outgoing.setTimeout(limitMs, () => outgoing.destroy(new Error(`not open after ${limitMs} ms`)));
       outgoing.on('error', reject);
-      outgoing.on('response', (answer) => {
+      outgoing.on('response', (response) => {
         outgoing.destroy();
-        reject(new Error(`status ${answer.statusCode} instead of a websocket`));
+        reject(new Error(`status ${response.statusCode} instead of a websocket`));
       });
-      outgoing.on('upgrade', (answer, socket: Socket, head) => {
+      outgoing.on('upgrade', (response, socket: Socket, head) => {
         const accept = createHash('sha1').update(`${key}${HANDSHAKE_GUID}`).digest('base64');
-        if (answer.headers['sec-websocket-accept'] === accept) {
+        if (response.headers['sec-websocket-accept'] === accept) {
           socket.setTimeout(limitMs, () => socket.destroy());
           resolve(new Websocket(socket, head));
         } else {
@@ -81,7 +81,7 @@ export class Websocket {
     this.#socket.write(Buffer.concat([Buffer.from([FINAL | opcode]), length, mask, masked]));
   }
 
-  /** The next frame, or undefined when the connection has ended. */
+  /** Returns the next frame, or undefined once the connection has closed. */
   async receive(): Promise<Frame | undefined> {
     for (;;) {
       const frame = this.#takeFrame();

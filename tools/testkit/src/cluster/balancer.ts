@@ -37,16 +37,18 @@ export class Balancer extends ClusterNode {
 
   /** The servers on the stats page. */
   async stats(): Promise<ServerStats[]> {
-    const answer = await request(`http://127.0.0.1:${this.container.port(STATS_PORT)}/;csv`);
-    return parseStats(answer.text());
+    const response = await request(`http://127.0.0.1:${this.container.port(STATS_PORT)}/;csv`);
+    return parseStats(response.text());
   }
 
-  /** The names of the nodes that answer `count * rounds` requests, about `rounds` for each of `count` nodes. */
+  /** Sends `rounds` requests for each of `count` nodes, and returns the names of the nodes that responded. */
   async answering(count: number, rounds = 3): Promise<string[]> {
     const hosts = new Set<string>();
     for (let sent = 0; sent < count * rounds; sent += 1) {
-      const answer = await this.get();
-      hosts.add(answer.status === 200 ? answer.json<{ host: string }>().host : `status ${answer.status}`);
+      const response = await this.get();
+      hosts.add(
+        response.status === 200 ? response.json<{ host: string }>().host : `status ${response.status}`,
+      );
     }
     return [...hosts].sort();
   }
@@ -63,7 +65,7 @@ export class Balancer extends ClusterNode {
     await this.signalService('handler', 'h');
   }
 
-  /** Sends a command to the runtime API of HAProxy's worker. @returns the answer */
+  /** Sends a command to the runtime API of HAProxy's worker. @returns the response */
   async runtime(command: string): Promise<string> {
     const script = `
       const socket = require('node:net').connect(process.argv[1]);

@@ -4,7 +4,7 @@ import type { Stage } from '../stage.ts';
 const RUN_SCRIPT = '/opt/rollcall/scandir/handler/run';
 const NODE = '/opt/rollcall/bin/node ';
 
-/** ArchiveFiles for a node whose handler runs with these options of Node. `NODE_OPTIONS` only applies to the app. */
+/** Returns files that make a node's handler run with these Node.js flags. `NODE_OPTIONS` applies only to the app. */
 export async function handlerOptions(stage: Stage, options: readonly string[]): Promise<ArchiveFiles> {
   const container = await stage.create({ image: 'rollcall/webapp' });
   const script = (await container.readFile(RUN_SCRIPT)) ?? '';

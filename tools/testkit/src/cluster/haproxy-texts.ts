@@ -2,15 +2,15 @@
 export interface ServerStats {
   readonly backend: string;
   readonly server: string;
-  /** `UP`, `DOWN`, `MAINT`, `no check`, `UP 1/3` between two states ... */
+  /** For example `UP`, `DOWN`, `MAINT`, `no check`, or `UP 1/3` during a transition. */
   readonly status: string;
-  /** Sessions now. */
+  /** The number of active sessions. */
   readonly current: number;
-  /** Sessions so far. */
+  /** The cumulative number of sessions. */
   readonly total: number;
 }
 
-/** The balancer's own backends, in which no node is. */
+/** The prefix of the balancer's internal backends, which contain no nodes. */
 const OWN = 'rollcall:';
 
 /** The servers in the CSV form of the stats page (HAProxy management guide, 9.1). */
@@ -23,7 +23,7 @@ export function parseStats(csv: string): ServerStats[] {
       .map((name, index) => [name, index]),
   );
   return lines.flatMap((line) => {
-    // None of the columns up to those read here has commas.
+    // Splitting is safe, because no column up to the last one used here contains a comma.
     const cells = line.split(',');
     const cell = (name: string) => cells[column.get(name) ?? -1] ?? '';
     const [backend, server] = [cell('pxname'), cell('svname')];
@@ -34,7 +34,7 @@ export function parseStats(csv: string): ServerStats[] {
   });
 }
 
-/** The names of the nodes in the `server` lines of a haproxy.cfg, in their order: only they are checked. */
+/** Returns the node names in a haproxy.cfg, in order. Only the servers of nodes have the `check` option. */
 export function serversIn(config: string): string[] {
   return [...config.matchAll(/^\s*server\s+(\S+) .*\bcheck\b/gm)].flatMap(([, name]) => name ?? []);
 }

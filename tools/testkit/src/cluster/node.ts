@@ -41,7 +41,7 @@ export class ClusterNode {
     return text === undefined ? undefined : JSON.parse(text);
   }
 
-  /** `kill -9` of a supervised process. @returns its process ID */
+  /** Kills a supervised process with SIGKILL. @returns its process ID */
   async killService(service: string): Promise<number> {
     const pid = await this.pidOf(service);
     await this.container.exec(['s6-svc', '-k', `${SCANDIR}/${service}`]);
