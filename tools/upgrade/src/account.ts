@@ -1,19 +1,19 @@
 import { isHarmed, markdownTable, type RequestRecord } from '@rollcall/churn';
 
-/** What became of the requests of one part of a run. */
+/** The request outcomes for one phase of a run. */
 export interface Account {
   readonly part: string;
   readonly sent: number;
-  /** Sent again to the other balancer, as clients do, and then answered right. */
+  /** Requests that succeeded when the client retried them on another balancer. */
   readonly repeated: number;
   readonly lost: number;
-  /** Of both, each reason once. */
+  /** The distinct reasons for retries and losses. */
   readonly reasons: readonly string[];
-  /** Nothing is lost, and repeated only where a balancer was away. */
+  /** Whether no request was lost, and retries occurred only in a phase that replaces balancers. */
   readonly isKept: boolean;
 }
 
-/** @param balancersStay whether no request had a reason to be repeated */
+/** @param balancersStay whether all balancers kept running, in which case a retry is a failure */
 export function accountOf(
   part: string,
   records: Iterable<RequestRecord>,

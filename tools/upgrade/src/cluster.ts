@@ -6,10 +6,10 @@ import { type Container, execIn } from '@rollcall/docker';
 import { outerEnvironment, type Stage, type TestContainer, threeFreePorts } from '@rollcall/testkit';
 import type { Release } from './release.ts';
 
-/** For busy machines. */
+/** This timeout allows for a busy machine. */
 const READY_LIMIT_SECONDS = '600';
 
-/** A cluster that the commands of several releases change. */
+/** A cluster that is managed by the CLIs of several releases. */
 export class UpgradedCluster {
   readonly name: string;
   readonly #stage: Stage;
@@ -27,13 +27,13 @@ export class UpgradedCluster {
     this.#ports = ports;
   }
 
-  /** The options for `up` that keep it apart from other clusters. */
+  /** The `up` options that avoid port conflicts with other clusters. */
   get portOptions(): string[] {
     const [http, , stats] = this.#ports;
     return ['--http', http, '--stats', stats];
   }
 
-  /** Runs a command of a release on this cluster. @throws Error when it fails, with what it printed */
+  /** Runs a release's CLI against this cluster. @throws Error with the output if the command fails */
   async run(
     { directory }: Release,
     words: readonly string[],
@@ -58,7 +58,7 @@ export class UpgradedCluster {
     throw new Error(`rollcall ${words.join(' ')} of ${directory} exited with ${code}:\n${printed.all}`);
   }
 
-  /** Where clients reach the balancers, on this host name. */
+  /** Returns the balancers' published URLs with this host name. */
   async urls(release: Release, host: string): Promise<[string, ...string[]]> {
     const { nodes } = JSON.parse(await this.run(release, ['ps', '--json']));
     const published = nodes.flatMap(({ container }: { container: { published?: { http: number } } }) =>
@@ -67,7 +67,7 @@ export class UpgradedCluster {
     return published;
   }
 
-  /** A node of a release, started as `docker run` does. */
+  /** Starts an unmanaged node of a release, like `docker run`. */
   async join(release: Release, name: string): Promise<TestContainer> {
     return await this.#stage.run({
       image: `rollcall/webapp:${release.tag}`,
@@ -83,6 +83,6 @@ export class UpgradedCluster {
     return (await execIn(balancer, ['cat', '/etc/rollcall/gossip.key'])).stdout.trim();
   }
 
-  /** The options with which commands wait for long enough. */
+  /** The options that extend the readiness timeout. */
   readonly patience = ['--ready-limit', READY_LIMIT_SECONDS];
 }

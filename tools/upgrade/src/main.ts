@@ -6,7 +6,7 @@ import { accountsText } from './account.ts';
 import { earlierRelease, todaysRelease } from './release.ts';
 import { run } from './run.ts';
 
-// The same path from src/ and dist/.
+// This relative path works from both src/ and dist/.
 const workspace = resolve(import.meta.dirname, '../../..');
 
 const { from, rate, seconds } = await yargs(hideBin(process.argv))

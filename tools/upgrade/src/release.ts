@@ -8,26 +8,22 @@ import { outerEnvironment } from '@rollcall/testkit';
 
 const BUILT = ['packages/*', 'images/haproxy', 'images/webapp', 'images/sidecar'];
 
-/** A release as its users have it: a command, and the images that it starts clusters from. */
+/** A built release of Rollcall, consisting of its CLI and its images. */
 export interface Release {
   /** The workspace that it is built in. */
   readonly directory: string;
-  /** Of all its images on the engine, beside `latest`. */
+  /** The tag that identifies the release's images on the engine. */
   readonly tag: string;
 }
 
-/** This workspace, built. */
+/** Tags the images of this workspace as a release. The workspace must already be built. */
 export async function todaysRelease(workspace: string, { docker }: Engine): Promise<Release> {
   const release = { directory: workspace, tag: 'today' };
   await keepImages(docker, release);
   return release;
 }
 
-/**
- * A release from git's history, built in a directory of its own. What was built before is used again.
- *
- * Its images replace those that are `latest` now.
- */
+/** Builds a commit in a separate directory, or reuses an earlier build. A build replaces the `latest` images. */
 export async function earlierRelease(
   workspace: string,
   commit: string,
@@ -53,7 +49,7 @@ export async function earlierRelease(
   return release;
 }
 
-/** Makes a release's images `latest`, which is what commands start. */
+/** Tags a release's images as `latest`, which is the tag that the CLI uses. */
 export async function useImages(docker: Docker, release: Release): Promise<void> {
   for (const name of await imagesOf(release)) {
     const image = `${name}:${release.tag}`;
@@ -61,7 +57,7 @@ export async function useImages(docker: Docker, release: Release): Promise<void>
   }
 }
 
-/** A builder removes an image that it replaces, unless it has another tag. */
+/** Adds the release's tag, because the builder removes a replaced image unless it has another tag. */
 async function keepImages(docker: Docker, { directory, tag }: Release): Promise<void> {
   for (const name of await imagesOf({ directory })) {
     if (await isThere(docker, name)) await docker.getImage(name).tag({ repo: name, tag });

@@ -8,7 +8,7 @@ import { type Release, useImages } from './release.ts';
 
 export interface RunOptions {
   readonly engine: Engine;
-  /** Built, both on this engine. */
+  /** Both releases must already be built on this engine. */
   readonly before: Release;
   readonly after: Release;
   /** Requests per second, to each of two services. */
@@ -18,17 +18,17 @@ export interface RunOptions {
   readonly progress: (line: string) => void;
 }
 
-/** While a balancer is away, clients can only send these to another one. */
+/** The idempotent kinds, which clients can retry on another balancer while one is being replaced. */
 const REPEATABLE = Object.fromEntries(
   Object.entries(KINDS).flatMap(([kind, { repeatable, share }]) => (repeatable ? [[kind, share]] : [])),
 ) as Partial<Record<Kind, number>>;
 
-/** How many balancers the cluster has: each is replaced while the other ones serve. */
+/** Each balancer is replaced while the others keep serving. */
 const BALANCERS = 2;
 
 /**
- * Starts a cluster with one release and upgrades it with another: balancers, nodes, and the sidecar of a service that has
- * nothing else. Before and after that, a node of the other release serves in it for a while.
+ * Starts a cluster with one release, then upgrades its balancers, its nodes and the only sidecar of a
+ * service. Before and after the upgrade, a node of the other release serves in the cluster for a while.
  */
 export async function run(options: RunOptions): Promise<Account[]> {
   const { engine, before, after, progress } = options;
@@ -64,14 +64,14 @@ async function startCluster(cluster: UpgradedCluster, stage: Stage, release: Rel
     ...patience,
   ]);
   const app = `${stage.id}-app`;
-  // Its entrypoint runs what it is given, and nothing of Rollcall.
+  // With a command, the image's entrypoint runs only that command and does not start Rollcall.
   const cmd = ['node', '/opt/rollcall/demo/server.js'];
   await stage.run({ image: 'rollcall/webapp', name: app, hostname: 'shop', cmd, healthCheck: 'never' });
   const service = ['--service', 'shop', '--route', 'localhost'];
   await cluster.run(release, ['add', app, '--name', 'shop', '--port', '3000', ...service, ...patience]);
 }
 
-/** A node of a release joins by `docker run`, serves among those of the other one, and leaves by `docker stop`. */
+/** Starts a node of one release, lets it serve alongside nodes of the other, and stops it. */
 async function together(
   cluster: UpgradedCluster,
   release: Release,
@@ -96,7 +96,8 @@ async function upgrade(cluster: UpgradedCluster, { after, rate, progress }: RunO
     Load.start({ urls: urls.web, rate, seed: 2, mix: REPEATABLE }),
     Load.start({ urls: urls.shop, rate, seed: 3, mix: REPEATABLE }),
   ]);
-  // From here on nothing may be repeated, and everything may be sent.
+  // These loads start once the balancers are replaced. They send every kind of request, and tolerate no
+  // retries.
   const later: Promise<Load>[] = [];
   let replaced = 0;
   await cluster.run(after, ['upgrade', ...cluster.patience], (line) => {
