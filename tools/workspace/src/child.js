@@ -2,13 +2,13 @@ import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
 
 /**
- * Runs a command with this process's input and output until it ends. Passes SIGINT and SIGTERM on to it, except for a
- * Ctrl-C, which the terminal sends to both.
+ * Runs a command to completion with inherited stdio. It forwards SIGINT and SIGTERM, except for Ctrl-C, which
+ * the terminal sends to both processes.
  *
  * @param {string} command
  * @param {readonly string[]} args
  * @param {{ cwd: string, env?: NodeJS.ProcessEnv }} options
- * @returns {Promise<number>} its exit code; 128 + n when signal n ended it
+ * @returns {Promise<number>} its exit code; 128 + n if signal n killed it
  */
 export async function run(command, args, options) {
   const child = spawn(command, args, { stdio: 'inherit', ...options });

@@ -1,5 +1,5 @@
 /**
- * Makes the package `rollcall` of a clone. npm runs it for an install from a git address; in a clone it is
+ * Builds the `rollcall` package from a clone. npm runs this when it installs from a git URL. In a clone, use
  * `npm run prepare`.
  */
 
@@ -9,7 +9,8 @@ import { join } from 'node:path';
 
 const { npm_config_global_prefix: prefix = '', _PACOTE_NO_PREPARE_: isInstalling } = process.env;
 
-// npm first installs what this needs, which is no time to run it, and then runs it.
+// npm also runs this script while it installs the clone's dependencies. Skip that run, because another
+// follows.
 if (!isInstalling) {
   undoGlobalInstall();
   if (!existsSync('node_modules/.bin/nx')) run('npm ci');
@@ -18,8 +19,9 @@ if (!isInstalling) {
 }
 
 /**
- * For `npm install --global` of a git address, npm 11 also installs globally what it should install into the clone:
- * nothing then, but a link to the clone, in place of the directory that it has made for the package.
+ * During `npm install --global` from a git URL, npm 11 also applies `--global` to the nested install in the
+ * clone. That installs no dependencies, and replaces the package's directory with a link to the clone. This
+ * restores the directory.
  */
 function undoGlobalInstall() {
   for (const modules of ['lib/node_modules', 'node_modules']) {

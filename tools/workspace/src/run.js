@@ -21,7 +21,7 @@ const tsc = join(programs, 'tsc');
 // Nx' full-screen view hides earlier output.
 const env = { ...process.env, NX_TUI: 'false' };
 
-/** An error that ends the command with this exit code. */
+/** An error that makes the command exit with this code. */
 class Stopped extends Error {
   /**
    * @param {string} message
@@ -115,7 +115,7 @@ async function install() {
  */
 async function build(projects = ['*']) {
   await step('The build', nx, ['run-many', '-t', 'build', '-p', projects.join(), '--outputStyle=stream']);
-  // Installed and built only now.
+  // The import is dynamic, because the package is not available until it is installed and built.
   const { connectEngine } = await import('@rollcall/engine');
   const { variables } = await connectEngine({ workspace });
   return { ...env, ...variables };

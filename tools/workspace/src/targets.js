@@ -114,8 +114,9 @@ function buildCommand(root) {
 }
 
 /**
- * Not cached by Nx, as the engine may be another one or have been pruned. (Nor by a `runtime` input, whose value Nx'
- * daemon caches.) The builder asks the engine, and ends in milliseconds when that has the image.
+ * Nx must not cache this, because the engine may have changed or been pruned. A `runtime` input would not
+ * help, because the Nx daemon caches its value. The builder exits in milliseconds if the engine has the
+ * image.
  *
  * @param {string} root
  * @returns {Target}
@@ -131,7 +132,7 @@ function buildImage(root) {
 /**
  * Not cached, so that only tests that ran are counted.
  *
- * @param {string} which tests, as vitest takes them
+ * @param {string} which the vitest arguments that select the tests
  * @returns {Target}
  */
 function test(which) {

@@ -18,7 +18,7 @@ export default async function setUp() {
     // Another user's directory cannot be removed.
     await rm(join(tmpdir(), name), { recursive: true, force: true }).catch(() => undefined);
   }
-  // Short, as the paths of sockets in it have at most 107 bytes.
+  // Keep the name short, because socket paths are limited to 107 bytes.
   const directory = await mkdtemp(join(tmpdir(), own));
   process.env['TMPDIR'] = directory;
   return async () => await rm(directory, { recursive: true, force: true });
