@@ -7,7 +7,7 @@ const path = (relative: string) => fileURLToPath(new URL(relative, import.meta.u
 
 export default defineConfig({
   root: path('.'),
-  // The packages' own sources: nothing has to be built to be tested.
+  // Packages resolve to their sources, so unit tests need no build.
   resolve: { conditions: ['@rollcall/source'] },
   ssr: { resolve: { conditions: ['@rollcall/source'] } },
   plugins: [
@@ -28,16 +28,17 @@ export default defineConfig({
   test: {
     projects: testProjects(path('.')),
     globalSetup: path('tools/workspace/src/test-directory.js'),
-    // Nx asks for colours, which processes that tests start would take for theirs.
+    setupFiles: [path('tools/workspace/src/property-seed.js')],
+    // Nx forces colour, and processes that tests start would inherit that setting.
     env: { FORCE_COLOR: '0' },
-    // A limit for what hangs, not a measure: containers start and stop in these tests.
+    // These timeouts only catch hangs. They are long because tests start and stop containers.
     testTimeout: 600_000,
     hookTimeout: 600_000,
-    // A process for each file costs more than most files' tests, so they share a few.
+    // Files share processes, because starting one takes longer than most files' tests.
     isolate: false,
-    // The results of the run before would change the order of files.
+    // Cached results would change the order of files.
     cache: false,
-    // A message is to show what was there: the end of `npm test` tells no more than messages.
+    // The summary of `npm test` has no diffs, so messages must include the actual values.
     chaiConfig: { truncateThreshold: 1000 },
     reporters: ['default'],
   },

@@ -136,6 +136,5 @@ it('every drain ends once the balancers answer yes', () => {
       }
       return isDrained(progress);
     }),
-    { seed: 1 },
   );
 });

@@ -70,7 +70,6 @@ describe('the next check', () => {
           return ms >= 25 && ms <= 10_000;
         },
       ),
-      { seed: 1 },
     );
   });
 });

@@ -25,7 +25,6 @@ it('a record is read as it was written, and a truncated one is rejected', () => 
       expect(parseRecord(text)).toEqual(written);
       expect(parseRecord(text.slice(0, cut % text.length))).toBeUndefined();
     }),
-    { seed: 1 },
   );
 });
 
@@ -47,6 +46,5 @@ it('peers converge in either order, and then stop changing', () => {
       expect(mergeRecords(b, a) ?? b).toEqual(merged);
       expect([mergeRecords(merged, a), mergeRecords(merged, b)]).toEqual([undefined, undefined]);
     }),
-    { seed: 1 },
   );
 });

@@ -46,7 +46,7 @@ it('under any sequence of failures, a certificate is renewed in time if one heal
       expect(mostWithin(world.issued, Math.min(7 * DAY, lifetimeMs))).toBeLessThanOrEqual(4);
       renewals += world.issued.length - 1;
     }),
-    { seed: 1, numRuns: 25 },
+    { numRuns: 25 },
   );
   expect(renewals).toBeGreaterThan(60);
 });

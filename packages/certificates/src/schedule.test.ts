@@ -73,7 +73,6 @@ describe('an order', () => {
         for (const [index, at] of times.slice(4).entries())
           expect(at - (times[index] ?? 0)).toBeGreaterThanOrEqual(HOUR);
       }),
-      { seed: 1 },
     );
   });
 
@@ -140,7 +139,6 @@ describe('a renewal', () => {
         const at = schedule.pickRenewalTime({ start: 1000, end: 2000, retryAfter: undefined }, pem);
         expect(at >= 1000 && at <= 2000).toBe(true);
       }),
-      { seed: 1 },
     );
   });
 

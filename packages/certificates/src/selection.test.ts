@@ -87,7 +87,7 @@ it('the served names lead a client to exactly the selected certificates, which a
         expect(selected.length > 0 && selected.every((each) => isValid(each, NOW))).toBe(hasValid);
       }
     }),
-    { seed: 1, numRuns: 500 },
+    { numRuns: 500 },
   );
 });
 

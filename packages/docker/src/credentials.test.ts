@@ -58,7 +58,7 @@ describe('auths', () => {
       configure({ auths: { [HUB]: entry(`${username}:${password}`) } });
       expect(await findCredentials('app')).toEqual({ serveraddress: HUB, username, password });
     });
-    await fc.assert(property, { seed: 1 });
+    await fc.assert(property);
   });
 
   it('prefers an identity token', async () => {

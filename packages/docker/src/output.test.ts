@@ -37,7 +37,6 @@ it('finds the same frames however the bytes are cut', async () => {
         sent.map(({ stream, text }) => ({ stream: stream === 2 ? 'stderr' : 'stdout', text })),
       );
     }),
-    { seed: 1 },
   );
 });
 

@@ -26,6 +26,5 @@ it('lines of any bytes survive a round trip through records', () => {
       expect(countLines(records)).toBe(texts.length);
       expect(parsed).toEqual(texts.map((text) => ({ at, service, text })));
     }),
-    { seed: 1 },
   );
 });

@@ -101,7 +101,6 @@ it('any line can be reassembled from its octet-counted messages, each valid UTF-
       if (parts.length > 1) split += 1;
       expect(parts.join('')).toBe(text);
     }),
-    { seed: 1 },
   );
   expect(split).toBeGreaterThan(20);
 });
@@ -116,6 +115,5 @@ it('accepts a collector at any host if and only if its port is valid', () => {
         port >= 1 && port <= 65_535 ? { host, port } : undefined,
       );
     }),
-    { seed: 1 },
   );
 });

@@ -46,7 +46,6 @@ test('frames do not depend on the chunks', async () => {
         expect(await framesIn(Buffer.concat(list.map(encodeFrame)), cuts)).toEqual(list);
       },
     ),
-    { seed: 1 },
   );
 });
 
@@ -116,7 +115,6 @@ test('random bytes lead to an error of this package or to no frame', async () =>
       const outcome = await framesIn(bytes).catch((error) => error);
       if (!Array.isArray(outcome)) expect(outcome).toMatchObject({ code: 'RPC_GARBLED' });
     }),
-    { seed: 1 },
   );
 });
 
@@ -154,7 +152,7 @@ test('a stream with one damaged byte yields frames or an error of this package',
         expect(outcome[0]).toMatchObject({ seq: expect.any(Number), error: expect.any(String) });
       }
     }),
-    { seed: 1, numRuns: 300 },
+    { numRuns: 300 },
   );
   expect(Math.min(outcomes.accepted, outcomes.rejected)).toBeGreaterThan(30);
 });

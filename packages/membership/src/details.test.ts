@@ -59,7 +59,6 @@ describe('details', () => {
         expect(text).not.toContain('\n');
         expect(parseDetails(text)).toEqual(details);
       }),
-      { seed: 7 },
     );
   });
 
@@ -75,7 +74,7 @@ describe('details', () => {
         outcomes[details ? 'accepted' : 'rejected'] += 1;
         if (details) expect(parseDetails(formatDetails(details))).toEqual(details);
       }),
-      { seed: 7, numRuns: 300 },
+      { numRuns: 300 },
     );
     expect(Math.min(outcomes.accepted, outcomes.rejected)).toBeGreaterThan(50);
   });

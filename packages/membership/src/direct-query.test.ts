@@ -120,5 +120,5 @@ test('any query survives its line, and a truncated line is no query', () => {
     expect(parseDirectQuery(line)).toEqual(query);
     expect(parseDirectQuery(line.slice(0, cut % line.length))).toBeUndefined();
   });
-  fc.assert(property, { seed: 33 });
+  fc.assert(property);
 });

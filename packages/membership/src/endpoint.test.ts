@@ -49,7 +49,6 @@ test('4 or 16 bytes are always an address, others never', () => {
       addresses += 1;
       expect(isIP(literal)).toBeGreaterThan(0);
     }),
-    { seed: 1 },
   );
   expect(addresses).toBeGreaterThan(50);
 });

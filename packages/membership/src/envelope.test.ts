@@ -29,7 +29,6 @@ test('anything else is refused with one line', () => {
         expect(opened).toEqual({ refused: expect.stringMatching(/^\P{C}+$/u) });
       }
     }),
-    { seed: 1 },
   );
 });
 
@@ -40,6 +39,5 @@ test('any payload that matches the schema arrives unchanged', () => {
       expect(openAsk(sealAsk(sent), schema)).toEqual({ content: sent });
       expect(openAnswer(sealAnswer({ node }), schema)).toEqual({ content: { node } });
     }),
-    { seed: 1 },
   );
 });

@@ -44,6 +44,5 @@ test('a farewell survives a round trip, and no truncated line is accepted', () =
       expect(parseFarewell(line)).toEqual(farewell);
       expect(parseFarewell(line.slice(0, cut % line.length))).toBeUndefined();
     }),
-    { seed: 1 },
   );
 });

@@ -43,7 +43,6 @@ test('a key is accepted if and only if it has an AES key size, regardless of sur
         expect(parse()).toBe(key);
       } else expect(parse).toThrow(`has ${bytes.length} bytes`);
     }),
-    { seed: 1 },
   );
   expect(accepted).toBeGreaterThan(30);
 });

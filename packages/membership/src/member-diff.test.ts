@@ -76,7 +76,6 @@ test('the changes, sorted by name, turn one view into the other', () => {
       }
       expect(new Set(now.values())).toEqual(new Set(after.members));
     }),
-    { seed: 1 },
   );
 });
 
@@ -86,6 +85,5 @@ test('a new instance is always a change', () => {
       const next = { ...member, status, tags: { ...member.tags, boot: 'next' } };
       expect(diffViews(view(member), view(next))).toHaveLength(1);
     }),
-    { seed: 1 },
   );
 });

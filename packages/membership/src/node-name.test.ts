@@ -53,7 +53,6 @@ test('an escaped name is short, safe, never a valid name, and unique', () => {
       expect(isNodeName(escapeNodeName(one))).toBe(false);
       expect(escapeNodeName(one) === escapeNodeName(other)).toBe(Buffer.from(one).equals(Buffer.from(other)));
     }),
-    { seed: 1 },
   );
   expect(equalPairs).toBeGreaterThan(10);
 });

@@ -96,7 +96,7 @@ describe('a route', () => {
         expect(route).toMatch(/^[ -~]+$/);
         expect(route).not.toMatch(/[\s,;#|'"\\{}]/);
       }),
-      { seed: 17, numRuns: 300 },
+      { numRuns: 300 },
     );
     expect(valid).toBeGreaterThan(100);
   });

@@ -22,7 +22,6 @@ it('only the gossip key opens sealed settings', () => {
       expect(openDetails(sealed, digestOf(plain))).toBeUndefined();
       expect(openDetails(sealed, digestOf(plain), generateGossipKey())).toBeUndefined();
     }),
-    { seed: 30 },
   );
 });
 

@@ -23,7 +23,6 @@ test('any host name or address is parsed, with or without a port', () => {
       expect(parseSeed(formatEndpoint(host, port), 7946)).toEqual({ host, port });
       expect(parseSeed(host, 7946)).toEqual({ host, port: 7946 });
     }),
-    { seed: 1 },
   );
 });
 
@@ -48,7 +47,7 @@ test('any other text is either a seed that survives a round trip or SEED_INVALID
       if (seed) expect(parseSeed(formatEndpoint(seed.host, seed.port), 1)).toEqual(seed);
       else expect(() => parseSeed(text, 7946)).toThrow(expect.objectContaining({ code: 'SEED_INVALID' }));
     }),
-    { seed: 1, numRuns: 300 },
+    { numRuns: 300 },
   );
   expect(Math.min(outcomes.accepted, outcomes.rejected)).toBeGreaterThan(30);
 });

@@ -72,7 +72,6 @@ test('a node can decode the tags of another one', () => {
       expect(parseTags(encodeTags(tags))).toEqual({ tags });
       expect(isBackend(tags)).toBe(tags.role === 'backend');
     }),
-    { seed: 1 },
   );
 });
 
@@ -157,7 +156,7 @@ test('changed tags are either rejected with a one-line reason or survive a round
       if ('refused' in parsed) expect(parsed.refused).toMatch(/^[ -~]{1,200}$/);
       else expect(parseTags(encodeTags(parsed.tags))).toEqual(parsed);
     }),
-    { seed: 1, numRuns: 500 },
+    { numRuns: 500 },
   );
   expect(Math.min(outcomes.accepted, outcomes.rejected)).toBeGreaterThan(40);
 });

@@ -144,7 +144,7 @@ describe('for generated settings', () => {
         }
         overflows += Number(rejected.some(({ reason }) => reason.startsWith('does not fit')));
       }),
-      { seed: 3, numRuns: 300 },
+      { numRuns: 300 },
     );
     expect([...accepted].sort()).toEqual(CATALOGUE.map(({ name }) => name).sort());
     expect(overflows).toBeGreaterThan(0);
@@ -158,7 +158,7 @@ describe('for generated settings', () => {
         const text = `${line.slice(0, at)}${inserted}${line.slice(at + removed)}`;
         expect(restrictsAccess(parseSettings(text)), text).toBe(true);
       }),
-      { seed: 4, numRuns: 3_000 },
+      { numRuns: 3_000 },
     );
   });
 });

@@ -74,6 +74,5 @@ it('parses the time and the process ID or exit status from any line of s6-svstat
       const status = parseStatus('app', `${line} ${label(ms)}\n`, { notifies: true, backsOff: false });
       expect(status).toEqual({ name: 'app', up: false, ready: false, held: false, since: ms, ...expected });
     }),
-    { seed: 1 },
   );
 });

@@ -29,6 +29,5 @@ it('an escaped value cannot end a word, a quote or a line, or expand a variable'
     fc.property(fc.string({ unit: printable, minLength: 1 }), (value) => {
       expect(escapeHaproxy(value)).toMatch(/^(?:[A-Za-z0-9._:/@,=+[\]-]|\\x[0-9a-f]{2})+$/);
     }),
-    { seed: 1 },
   );
 });

@@ -112,6 +112,5 @@ it('decodes any text in each encoding and with each line ending that editors use
         expect(decodeText(encode(bom + content.join(ending)), 'a.hbs')).toBe(content.join('\n'));
       },
     ),
-    { seed: 1 },
   );
 });

@@ -139,7 +139,7 @@ it('any template results in a text or a TemplateError', () => {
         expect(error).toBeInstanceOf(TemplateError);
       }
     }),
-    { seed: 1, numRuns: 500 },
+    { numRuns: 500 },
   );
   expect(Math.min(outcomes.rendered, outcomes.rejected)).toBeGreaterThan(50);
 });

@@ -32,7 +32,6 @@ it('keeps the totals, the time and the limits of the number of nodes', () => {
         expect(due.filter((each) => each.what === what)).toHaveLength(totals[what]);
       }
     }),
-    { seed: 1 },
   );
 });
 

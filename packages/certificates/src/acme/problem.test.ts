@@ -8,7 +8,6 @@ it('Retry-After is read as seconds or as an HTTP date', () => {
       expect(parseRetryAfter(String(seconds), now)).toBe(now + seconds * 1000);
       expect(parseRetryAfter(new Date(seconds * 1000).toUTCString(), now)).toBe(seconds * 1000);
     }),
-    { seed: 1 },
   );
 });
 
@@ -23,6 +22,5 @@ it('the text of a problem is short and safe to print', () => {
     fc.property(detail, fc.array(fc.record({ detail }), { maxLength: 2 }), (detail, subproblems) => {
       expect(describeProblem({ type: 'x', detail, subproblems })).toMatch(/^\P{C}{0,500}$/u);
     }),
-    { seed: 1 },
   );
 });

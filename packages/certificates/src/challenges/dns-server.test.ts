@@ -65,13 +65,12 @@ it('a UDP response is truncated exactly when it exceeds the size that the client
       expect(dns.decode(udp)).toMatchObject({ id, flag_aa: true, flag_tc: tcp.length > limit });
       expect(udp.length).toBeLessThanOrEqual(limit);
     }),
-    { seed: 1 },
   );
 });
 
 it('keeps running after malformed messages over UDP and TCP', async () => {
   const socket = createSocket('udp4');
-  const garbage = fc.sample(fc.uint8Array({ minLength: 1, maxLength: 60 }), { numRuns: 100, seed: 1 });
+  const garbage = fc.sample(fc.uint8Array({ minLength: 1, maxLength: 60 }), { numRuns: 100 });
   for (const bytes of garbage) socket.send(bytes, port, '127.0.0.1');
   const stream = connect(port, '127.0.0.1');
   stream.write(Buffer.of(0, 3, 1, 2, 3));

@@ -53,7 +53,7 @@ it('finds every certificate however the blocks are spread over files, also if a 
         'b.org RSA',
       ]);
     }),
-    { seed: 1, numRuns: 40 },
+    { numRuns: 40 },
   );
 });
 
@@ -87,6 +87,5 @@ it('any damage to a file leaves a certificate or a problem', () => {
       const { certificates, problems } = parse(Buffer.concat(parts.map((part) => Buffer.from(part))));
       expect(certificates.length + problems.length).toBeGreaterThan(0);
     }),
-    { seed: 1 },
   );
 });

@@ -23,7 +23,7 @@ it('a certificate has the given names and is signed by its CA', () => {
       expect(names.every((each) => isBundleForHost(bundle, each))).toBe(true);
       expect(isBundleForHost(bundle, 'an_other.host_name')).toBe(false);
     }),
-    { seed: 1, numRuns: 30 },
+    { numRuns: 30 },
   );
 });
 

@@ -107,5 +107,5 @@ it('counts the exits since the last long run, for any output of s6-svdt', () => 
     const how = `exit code ${exits.at(-1)?.code}`;
     expect(parseExits('app', lines.join(''))).toEqual({ service: 'app', count, how, lastAt: at });
   });
-  fc.assert(property, { seed: 31 });
+  fc.assert(property);
 });

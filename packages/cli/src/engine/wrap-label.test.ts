@@ -20,5 +20,5 @@ it('reads back any label, and rejects a truncated one', () => {
     expect(parseWrapLabel(labels)).toEqual(written);
     expect(parseWrapLabel({ [MADE_FROM]: labels[MADE_FROM]?.slice(0, -1) ?? '' })).toBeUndefined();
   });
-  fc.assert(property, { seed: 31 });
+  fc.assert(property);
 });

@@ -30,5 +30,5 @@ it('reads any registry back from the forms in which people paste it', () => {
     const pasted = ` "https://${host.toUpperCase()}${suffix}${namespace}/" `;
     expect(configuredRegistry({ ROLLCALL_REGISTRY: pasted })).toBe(`${host}${suffix}${namespace}`);
   });
-  fc.assert(property, { seed: 31 });
+  fc.assert(property);
 });

@@ -21,7 +21,7 @@ it('passes any socket path through the remote shell as one word', () => {
       `unix:///run/x${name}`,
     );
   });
-  fc.assert(property, { seed: 1, numRuns: 50 });
+  fc.assert(property, { numRuns: 50 });
 });
 
 it('rejects a password without repeating it, and an invalid escape', () => {

@@ -205,7 +205,13 @@ it('the name of a template cannot add a line', () => {
 });
 
 it('no value of a server can add a line', () => {
-  const word = fc.string({ unit: 'binary', minLength: 1 });
+  const word = fc.string({
+    unit: fc.oneof(
+      { weight: 30, arbitrary: fc.constantFrom(...'a1. #"\\é😀\u2028') },
+      fc.constantFrom(...'\n\r\0'),
+    ),
+    minLength: 1,
+  });
   const template = own('backend web\n{{> servers}}\n');
   const render = (one: Server) =>
     renderConfiguration(template, values({ servers: [one] })).split('\n').length;
@@ -221,9 +227,9 @@ it('no value of a server can add a line', () => {
         return (error as TemplateError).code === 'VALUE_REFUSED';
       }
     }),
-    { seed: 17 },
   );
   expect(rendered).toBeGreaterThan(50);
+  expect(rendered).toBeLessThan(95);
 });
 
 it('the example values fit the built-in template', () => {

@@ -13,7 +13,6 @@ import {
 } from './output.ts';
 
 // The generators follow the real output of HAProxy 3.0 that output.test.ts contains.
-const SEED = { seed: 1 };
 const name = fc.stringMatching(/^[A-Za-z0-9][\w.-]{0,20}$/);
 const pid = fc.integer({ min: 1, max: 2 ** 22 });
 
@@ -63,7 +62,6 @@ it('parses any "show servers state"', () => {
     fc.property(serversState, ({ servers, text }) => {
       expect(parseServersState(text)).toEqual(servers);
     }),
-    SEED,
   );
 });
 
@@ -82,7 +80,6 @@ it('rejects a truncated "show servers state" or returns only numbers that it has
       outcomes.accepted += 1;
       for (const { port, weight } of servers) expect(port + weight).not.toBeNaN();
     }),
-    SEED,
   );
   expect(Math.min(outcomes.accepted, outcomes.rejected)).toBeGreaterThan(10);
 });
@@ -112,7 +109,6 @@ it('parses any "show stat"', () => {
         );
       },
     ),
-    SEED,
   );
 });
 
@@ -126,7 +122,6 @@ it('parses any "show proc"', () => {
       if (oldWorkers.length > 0) lines.push('# old workers', ...oldWorkers.map((id) => line(id)));
       expect(parseProcesses(`${lines.join('\n')}\n# programs\n`)).toEqual({ worker, oldWorkers });
     }),
-    SEED,
   );
 });
 
@@ -143,7 +138,6 @@ it('parses any fingerprint with its backends and ports', () => {
       const text = `proc.rollcall_fingerprint: type=str value=<${[fingerprint, ...configured].join('/')}>\n`;
       expect(parseFingerprint(text)).toEqual({ fingerprint, configured: new Set(configured) });
     }),
-    SEED,
   );
 });
 
@@ -161,7 +155,6 @@ it('parses any "show map", "prepare map" and "show table"', () => {
         Object.fromEntries(rows.map(([key, , rate]) => [key, rate])),
       );
     }),
-    SEED,
   );
 });
 
@@ -176,7 +169,6 @@ it('counts only the streams of clients in any "show sess"', () => {
         .join('');
       expect(countStreams(text)).toBe(names.filter((each) => each !== 'GLOBAL' && each !== 'MASTER').length);
     }),
-    SEED,
   );
 });
 
@@ -191,6 +183,5 @@ it('extracts the alerts from any startup output', () => {
       ];
       expect(alertsIn(lines.join('\n'))).toBe(alerts.join('; '));
     }),
-    SEED,
   );
 });

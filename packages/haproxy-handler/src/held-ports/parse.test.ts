@@ -10,7 +10,6 @@ it('reads every list that the CLI writes', () => {
     fc.property(lists, (held) => {
       expect(parseHeldPorts(held.map((each) => `${each.port}=${each.holder}`).join(', '))).toEqual(held);
     }),
-    { seed: 1 },
   );
 });
 

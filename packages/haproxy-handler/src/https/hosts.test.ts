@@ -37,6 +37,5 @@ it('reads any list of hosts and wildcards, in any case and with whitespace', () 
     fc.property(fc.array(rule, { minLength: 1 }), fc.constantFrom(',', ', ', ' ,\t'), (rules, separator) => {
       expect(parseHostRules(rules.join(separator).toUpperCase())).toEqual(rules);
     }),
-    { seed: 1 },
   );
 });

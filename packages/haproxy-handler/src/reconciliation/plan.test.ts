@@ -167,7 +167,6 @@ describe('for any two states', () => {
           ),
         ).toEqual([]);
       }),
-      { seed: 17 },
     );
   });
 
@@ -183,7 +182,6 @@ describe('for any two states', () => {
         expect(haproxy.server('s9')).toEqual(before);
         expect(JSON.stringify(haproxy.applied)).not.toContain('"s9"');
       }),
-      { seed: 17 },
     );
   });
 
@@ -201,7 +199,6 @@ describe('for any two states', () => {
           expect(isServing(haproxy.servers.values())).toBe(true);
         }
       }),
-      { seed: 17 },
     );
   });
 });

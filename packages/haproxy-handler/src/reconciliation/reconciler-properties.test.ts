@@ -11,7 +11,7 @@ import { planSteps } from './plan.ts';
 import { type BalancerState, Reconciler } from './reconciler.ts';
 import { withSmallestWeights } from './weights.ts';
 
-const RUNS = { seed: 33, numRuns: 40 };
+const RUNS = { numRuns: 40 };
 
 const name = fc.constantFrom('s1', 's2', 's3', 's4', 's5');
 const mostly = <const T>(usual: T, ...others: T[]) => fc.constantFrom(usual, usual, usual, ...others);

@@ -26,7 +26,6 @@ it('a line is read in both of its forms, whatever the path has', () => {
       const { backend: service, ...rest } = expected;
       expect(parseRequestLine(JSON.stringify({ ...rest, service, user_agent: 'x' }))).toEqual(expected);
     }),
-    { seed: 11 },
   );
   expect(parseRequestLine('10.0.0.1 GET /a: 503 from -/<NOSRV> after 0 ms, 90 bytes, SC')).toMatchObject({
     node: '',

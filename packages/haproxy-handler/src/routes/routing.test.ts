@@ -184,7 +184,6 @@ describe('for any routes of the nodes', () => {
             ).toBe(true);
         expect(routing([...servers].reverse()).routeMap).toEqual(routeMap);
       }),
-      { seed: 17 },
     );
   });
 });

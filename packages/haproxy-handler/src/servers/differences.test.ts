@@ -15,5 +15,5 @@ it('misses no difference in lists that are not sorted', () => {
     const { had, has } = differences(before, after);
     expect(before.filter((each) => !had.includes(each))).toEqual(after.filter((each) => !has.includes(each)));
   });
-  fc.assert(property, { seed: 33 });
+  fc.assert(property);
 });

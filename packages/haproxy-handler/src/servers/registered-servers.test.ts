@@ -328,7 +328,6 @@ describe('for any changes of the members', () => {
         expect(twice.servers).toEqual(once.servers);
         expect(twice.removed).toEqual([]);
       }),
-      { seed: 17 },
     );
   });
   it('a backend only becomes empty when its nodes leave or drain', () => {
@@ -342,7 +341,6 @@ describe('for any changes of the members', () => {
         const isAnyReady = servers.some(({ mode }) => mode === 'ready');
         expect(isAnyReady || !silent).toBe(true);
       }),
-      { seed: 17 },
     );
   });
   it('a node that is alive, ready and not refused is in rotation', () => {
@@ -355,7 +353,6 @@ describe('for any changes of the members', () => {
         );
         expect(modes(next)).toEqual(expect.arrayContaining(ready.map(({ name }) => `${name} ready`)));
       }),
-      { seed: 17 },
     );
   });
 });

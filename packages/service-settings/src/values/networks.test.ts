@@ -22,7 +22,6 @@ it('a range keeps its addresses when its host bits are cleared', () => {
       list.addSubnet(withoutHostBits(`${address}/${bits}`).split('/')[0] ?? '', bits, family);
       expect(list.check(address, family)).toBe(true);
     }),
-    { seed: 5 },
   );
 });
 

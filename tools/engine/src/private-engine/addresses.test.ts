@@ -96,7 +96,6 @@ describe('the pool of a private engine', () => {
         expect(taken.some((route) => overlap(pool, route))).toBe(false);
         if (pool.address !== firstChoice.address) avoided += 1;
       }),
-      { seed: 1 },
     );
     expect(avoided).toBeGreaterThan(30);
   });
@@ -125,6 +124,5 @@ test('a subnet is the same in CIDR notation, in /proc/net/route and in resolv.co
         { address, length: 32 },
       ]);
     }),
-    { seed: 1 },
   );
 });

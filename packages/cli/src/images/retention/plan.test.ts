@@ -80,5 +80,5 @@ it('reads back the name that keeps an image, also as Podman lists it', () => {
       expect(parsed).toEqual({ cluster: name, shortId: hex.slice(0, 12) });
     },
   );
-  fc.assert(property, { seed: 1 });
+  fc.assert(property);
 });

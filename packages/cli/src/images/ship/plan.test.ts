@@ -27,5 +27,5 @@ it('sends each missing layer exactly once, in order', () => {
     expect(parts.flatMap(({ start, end }) => indexes.slice(start, end))).toEqual(indexes.slice(shared));
     expect(parts.at(-1)?.end).toBe(sizes.length);
   });
-  fc.assert(property, { seed: 1 });
+  fc.assert(property);
 });
