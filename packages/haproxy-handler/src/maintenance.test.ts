@@ -2,6 +2,7 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Queries } from '@rollcall/membership';
+import fc from 'fast-check';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { Maintenance } from './maintenance.ts';
 
@@ -62,4 +63,24 @@ it('a request that is just being written is left alone', async () => {
   await say('shop', '');
   expect(maintenance.services.size).toBe(0);
   expect(await readFile(join(directory, 'ha', 'requests', 'shop'), 'utf8')).toBe('');
+});
+
+it('passes on any state that it receives, without malformed entries', async () => {
+  const entry = fc.tuple(
+    fc.stringMatching(/^[A-Za-z0-9][a-z._-]{0,31}$/),
+    fc.constantFrom('+', '-'),
+    fc.integer({ min: 1, max: 2 ** 42 }).map((time) => time.toString(36)),
+  );
+  const state = fc.uniqueArray(entry, { minLength: 1, selector: ([service]) => service });
+  const property = fc.asyncProperty(state, async (entries) => {
+    const name = `ha${handlers.size}`;
+    const { maintenance } = await balancer(name);
+    const parts = entries.map((each) => each.join(''));
+    await handlers.get(name)?.({ known: ['shop', ...parts, '+1'].join(',') });
+    const response = (await handlers.get(name)?.({ known: '' })) as { known: string };
+    expect(response.known.split(',').sort()).toEqual(parts.sort());
+    const enabled = entries.filter(([, sign]) => sign === '+').map(([service]) => service);
+    expect(maintenance.services).toEqual(new Set(enabled));
+  });
+  await fc.assert(property, { numRuns: 20 });
 });

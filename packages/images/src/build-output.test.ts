@@ -1,3 +1,4 @@
+import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { BuildOutput } from './build-output.ts';
 
@@ -31,4 +32,17 @@ describe("a build's output", () => {
   test('has the last text of a line that is overwritten', () => {
     expect(linesOf(true, [printed('5%\r50%\r'), printed('100%\r\n')])).toEqual(['100%']);
   });
+});
+
+test("reassembles a BuildKit step's lines from base64 chunks of any size", () => {
+  const printed = fc.array(fc.string({ unit: fc.constantFrom(...'a=é€😀'), minLength: 1 }));
+  const property = fc.property(printed, fc.integer({ min: 1, max: 20 }), (lines, size) => {
+    const output = new BuildOutput(() => undefined, { buildKit: true });
+    const bytes = Buffer.from(lines.join('\n'));
+    for (let at = 0; at < bytes.length; at += size)
+      output.add({ stream: `${bytes.toString('base64', at, at + size)}\n` });
+    output.end();
+    expect(output.lines).toEqual(lines);
+  });
+  fc.assert(property);
 });

@@ -1,3 +1,4 @@
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { imagesNamedByFrom } from './dockerfile.ts';
 
@@ -20,4 +21,24 @@ test('flags and case do not matter, comments and other words do', () => {
   expect(imagesNamedByFrom('# FROM x\nfrom --platform=linux/amd64 a:1 as b\nCOPY --from=c / /\n')).toEqual([
     'a:1',
   ]);
+});
+
+test('lists each base image once, and lists the base of the final stage last', () => {
+  const bases = fc.uniqueArray(fc.stringMatching(/^[a-z]{1,8}\/[a-z]{1,8}:\d$/), { minLength: 1 });
+  const keyword = fc.constantFrom('FROM', ' from', 'FROM --platform=linux/amd64');
+  const property = fc.property(
+    bases,
+    keyword,
+    fc.constantFrom('\n', '\r\n'),
+    fc.nat(),
+    (images, from, end, pick) => {
+      const last = pick % images.length;
+      const stages = images.flatMap((image, index) => [`${from} ${image} AS stage${index}`, '# FROM other']);
+      expect(imagesNamedByFrom([...stages, `FROM Stage${last}`].join(end))).toEqual([
+        ...images.toSpliced(last, 1),
+        images[last],
+      ]);
+    },
+  );
+  fc.assert(property);
 });

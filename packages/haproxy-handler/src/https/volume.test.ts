@@ -1,3 +1,4 @@
+import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { isPersistent } from './volume.ts';
 
@@ -19,4 +20,21 @@ it.each([
   ['no list of mounts', '', false],
 ])('%s', (_, text, expected) => {
   expect(isPersistent(text, '/var/lib/rollcall/https')).toBe(expected);
+});
+
+it('uses the deepest mount above a directory, in any order of mounts', () => {
+  const ancestors = ['/var/lib/store', '/var/lib', '/var'];
+  const mount = fc.record({
+    path: fc.constantFrom(...ancestors, '/', '/var/li', '/var/lib/store/a'),
+    type: fc.constantFrom('ext4', 'tmpfs'),
+    tags: fc.constantFrom('', ' shared:1', ' shared:1 master:2'),
+  });
+  const property = fc.property(fc.array(mount), (all) => {
+    const lines = all.map(
+      ({ path, type, tags }) => `2 1 8:1 /source ${path} rw${tags} - ${type} /dev/a rw\n`,
+    );
+    const [visible] = ancestors.flatMap((each) => all.findLast(({ path }) => path === each) ?? []);
+    expect(isPersistent(lines.join(''), '/var/lib/store')).toBe(visible?.type === 'ext4');
+  });
+  fc.assert(property);
 });

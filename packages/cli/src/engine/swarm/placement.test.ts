@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { misplacedTasks } from './placement.ts';
+import type { ServiceSpec } from './objects.ts';
+import { excludedHosts, misplacedTasks, withPlacement } from './placement.ts';
 
 it.for([
   [[2, 1, 1], 0],
@@ -26,5 +27,14 @@ it('adding that many to the emptiest hosts, and removing as many from the fulles
     }
     expect(Math.max(...counts) - Math.min(...counts)).toBeLessThanOrEqual(1);
   });
-  fc.assert(property, { seed: 1 });
+  fc.assert(property);
+});
+
+it('reads back the hosts that the latest placement excludes', () => {
+  const ids = fc.uniqueArray(fc.stringMatching(/^[a-z0-9]{25}$/), { maxLength: 4 });
+  const property = fc.property(ids, ids, (before, after) => {
+    const spec = withPlacement({ TaskTemplate: {} } as ServiceSpec, 'shop', before);
+    expect(excludedHosts(withPlacement(spec, 'shop', after))).toEqual(after);
+  });
+  fc.assert(property);
 });
