@@ -4,7 +4,7 @@ import { healthProbe } from './health-command.ts';
 const signal = new AbortController().signal;
 const passed = { passed: true };
 
-/** A probe whose command ends as `results` say, in order; it has to be asked no more often than that. */
+/** Creates a probe whose command returns `results` in order. It must not run more often than that. */
 function probeOf(results: boolean[], settings = {}) {
   const health = { command: ['check'], intervalMs: 0, timeoutMs: 1_000, retries: 3, ...settings };
   return healthProbe(health, async () => {
@@ -14,7 +14,7 @@ function probeOf(results: boolean[], settings = {}) {
   });
 }
 
-it('takes what the command says', async () => {
+it('reports the result of the command', async () => {
   expect(await probeOf([true])(signal)).toEqual(passed);
   expect(await probeOf([false])(signal)).toMatchObject({
     passed: false,
@@ -29,7 +29,7 @@ it('takes a ready app out only after as many failures as the image allows', asyn
   expect(results).toEqual([true, true, true, true, true, true, false]);
 });
 
-it('asks no more often than the image wants', async () => {
+it('runs the command no more often than the image specifies', async () => {
   const probe = probeOf([true], { intervalMs: 60_000 });
   expect([await probe(signal), await probe(signal)]).toEqual([passed, passed]);
 });

@@ -7,7 +7,7 @@ describe('the role of a node of any image', () => {
   for (const { name, check } of conformance(role)) it(name, check);
 });
 
-it('refuses a command line as Windows writes it', () => {
+it('rejects a Windows-style command line', () => {
   expect(() => readConfig({ ROLLCALL_COMMAND: 'gunicorn app:app\r' }, role.variables)).toThrow(
     'remove the quotes',
   );

@@ -22,6 +22,6 @@ it.each<[string, Partial<BackendType>]>([
   ['a key that every backend has', { variables: { weight: variable('ROLLCALL_HEAVINESS') } }],
   ['a variable that every backend has', { variables: { own: variable('ROLLCALL_PORT') } }],
   ['a variable that every node has', { variables: { own: variable('ROLLCALL_NODE') } }],
-])('a type with %s is refused', (_what, wrong) => {
+])('a type with %s is rejected', (_what, wrong) => {
   expect(() => backendRole({ ...type, ...wrong })).toThrow(expect.objectContaining({ code: 'BAD_ROLE' }));
 });

@@ -164,7 +164,7 @@ it('is drained by a balancer that it only sees during the drain', async () => {
   expect(backend.status().drain).toMatchObject({ balancers: [{ node: 'ha', applied: true }] });
 });
 
-it('has the state of its app again when a drain is undone', async () => {
+it('has the state of its app again when a drain is cancelled', async () => {
   await hasSent('ready', 'spread to ha');
   await backend.drain(budget());
   await backend.undrain();
@@ -184,7 +184,7 @@ it('announces its routes with a new time after it was drained', async () => {
   expect(announcedRoutes?.[0]?.since).toBeGreaterThanOrEqual(undrainedAt);
 });
 
-it("announces the time of its service's other nodes when its drain is undone", async () => {
+it("announces the time of its service's other nodes when its drain is cancelled", async () => {
   await hasSent('ready', 'spread to ha');
   backend.viewChanged({ members: [...view.members, older] });
   await backend.drain(budget());
@@ -192,7 +192,7 @@ it("announces the time of its service's other nodes when its drain is undone", a
   expect(announcedRoutes).toEqual([{ route: '/', since: 7 }]);
 });
 
-it('uses only current members when its drain is undone, as another service may have its routes', async () => {
+it('uses only current members when its drain is cancelled, as another service may have its routes', async () => {
   await hasSent('ready', 'spread to ha');
   backend.viewChanged({ members: [...view.members, older] });
   await backend.drain(budget());
@@ -202,7 +202,7 @@ it('uses only current members when its drain is undone, as another service may h
   expect(announcedRoutes?.[0]?.since).toBeGreaterThanOrEqual(undrainedAt);
 });
 
-it('stays drained when it stops while a drain is undone', async () => {
+it('stays drained when it stops while a drain is cancelled', async () => {
   await hasSent('ready', 'spread to ha');
   await backend.drain(budget());
   const undrained = backend.undrain();
@@ -236,7 +236,7 @@ describe('after a handler that was killed', () => {
     await hasSent('ready', 'spread to ha', 'starting', 'spread to ha');
   });
 
-  it('informs the balancers at once when the app has ended as well', async () => {
+  it('informs the balancers at once when the app has also exited', async () => {
     await new Promise((resolve) => app.close(resolve));
     backend = startBackend(wasReady);
     backend.viewChanged(view);
@@ -252,7 +252,7 @@ describe('after a handler that was killed', () => {
     expect(sent.toSorted()).toEqual(['drain?', 'draining', 'idle?', 'spread to ha']);
   });
 
-  it('ends its drain with the budget when it still knows no balancer', async () => {
+  it('stops draining at the timeout if it still knows no balancer', async () => {
     backend = startBackend(wasReady);
     await backend.drain({ signal: AbortSignal.abort(), deadline: 0 });
     expect(backend.status()).toMatchObject({ state: 'draining', drain: { balancers: [] } });

@@ -29,14 +29,14 @@ it.each<[string, string[] | undefined, Member[], string[] | undefined]>([
   expect(liveBalancers(known, { members }, 's1')).toEqual(expected);
 });
 
-it('a backend does not take a refused member for a balancer', () => {
+it('a backend does not treat a rejected member as a balancer', () => {
   const refused: Member = { name: 'ha', address: '10.0.0.2', status: 'alive', refused: 'no role' };
   expect(liveBalancers([], { members: [self, refused] }, 's1')).toEqual([]);
 });
 
 type Reply = { answer: object } | { refused: string } | undefined;
 
-/** Nodes that reply one after the other; `asked` has the queries. */
+/** The nodes reply in turn, and `asked` records the queries. */
 function nodesThatReply(replies: Record<string, Reply>): { queries: Queries; asked: unknown[] } {
   const asked: unknown[] = [];
   const ask = async (query: { name: string }, payload: unknown, options: AskOptions<object>) => {
@@ -75,7 +75,7 @@ it('a query names the node and its instance', async () => {
   expect(asked).toEqual([{ query: 'idle', payload: { node: 's1.b00t', boot: 'b00t' }, nodes: ['ha'] }]);
 });
 
-it('each answer and refusal is passed on once', async () => {
+it('each answer and rejection is passed on once', async () => {
   const answer = { applied: true, inFlight: 2 };
   const { replied } = await askAll('drain', {
     ha: { answer },

@@ -43,7 +43,7 @@ describe('an HTTP check', () => {
     expect(await checkApp(home, port, never)).toEqual({ passed: true });
   });
 
-  it.each([404, 500, 503])('fails with %i, which the problem says', async (status) => {
+  it.each([404, 500, 503])('fails on status %i, and reports it', async (status) => {
     const port = await app((_, response) => response.writeHead(status).end());
     expect(await checkApp({ by: 'http', path: '/up?deep=1' }, port, never)).toEqual({
       passed: false,
@@ -65,7 +65,7 @@ describe('an HTTP check', () => {
   it.each([
     [2_000, 'usual', false],
     [5_000, 'busy', true],
-  ])('fails when an app does not answer within %d ms on a %s machine', async (ms, _, isBusy) => {
+  ])('fails when an app does not respond within %d ms on a %s machine', async (ms, _, isBusy) => {
     vi.mocked(isMachineBusy).mockReturnValue(isBusy);
     const port = await app(() => undefined);
     const result = vi.fn();
@@ -88,7 +88,7 @@ describe('an HTTP check', () => {
     expect(await checkApp(home, UNUSED_PORT, never)).toMatchObject({ passed: false, refused: true });
   });
 
-  it('ends at once when its signal aborts', async () => {
+  it('returns at once when its signal aborts', async () => {
     const port = await app(() => undefined);
     expect(await checkApp(home, port, AbortSignal.abort())).toMatchObject({ passed: false });
   });
@@ -181,7 +181,7 @@ describe('the check of a node', () => {
     expect(hosts).toEqual([`127.0.0.1:${port}`]);
   });
 
-  it('fails when the app answers with an error, without a second check elsewhere', async () => {
+  it('fails when the app responds with an error, without a second check elsewhere', async () => {
     const port = await app((_, response) => response.writeHead(500).end(), '0.0.0.0');
     expect(await checkNode({ ...starting, port }, never)).toMatchObject({
       problem: 'GET / responded with 500',

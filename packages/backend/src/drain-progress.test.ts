@@ -59,26 +59,26 @@ describe('the questions that are due', () => {
 describe('a balancer', () => {
   const asking: Progress = [{ node: 'a', ...fresh, asked: 'drain' }];
 
-  it('is asked the next question as soon as it answers yes', () => {
+  it('gets the next query as soon as it answers yes', () => {
     const progress = answered(asking, 'a', { applied: true, inFlight: 3 });
     expect(progress).toEqual([{ node: 'a', ...applied, inFlight: 3 }]);
   });
 
-  it('without requests is asked nothing more when it says so at once', () => {
+  it('gets no further query if its first answer reports no requests', () => {
     expect(isDrained(answered(asking, 'a', { applied: true, inFlight: 0, idle: true }))).toBe(true);
   });
 
-  it('that answers no is not asked again before the question has ended', () => {
+  it('that answers no is not queried again until the query has finished', () => {
     const progress = answered(asking, 'a', { applied: false, inFlight: 3 });
     expect(dueQuestions(progress).drain).toEqual([]);
     expect(dueQuestions(questionEnded(progress, 'drain', ['a'])).drain).toEqual(['a']);
   });
 
-  it('that does not answer is asked again when the question has ended', () => {
+  it('that does not answer is queried again when the query has finished', () => {
     expect(dueQuestions(questionEnded(asking, 'drain', ['a'])).drain).toEqual(['a']);
   });
 
-  it('that has the next question already is not affected when the first one ends', () => {
+  it('that already has the next query is unaffected when the first one finishes', () => {
     const progress = asked(answered(asking, 'a', { applied: true, inFlight: 0 }), 'idle', ['a']);
     expect(questionEnded(progress, 'drain', ['a'])).toEqual(progress);
   });
@@ -87,12 +87,12 @@ describe('a balancer', () => {
     expect(isDrained(waitFor(asking, []))).toBe(true);
   });
 
-  it('that came back is asked from the start', () => {
+  it('that returns is queried from the start', () => {
     const gone = waitFor([{ node: 'a', ...applied }], []);
     expect(waitFor(gone, ['a'])).toEqual([{ node: 'a', ...fresh }]);
   });
 
-  it('that is not waited for changes nothing by its answer', () => {
+  it('that is not awaited has no effect when it answers', () => {
     expect(answered(asking, 'z', { idle: true, inFlight: 0 })).toEqual(asking);
   });
 });
@@ -109,7 +109,7 @@ it('requests are in flight until their balancer reports that it is idle', () => 
   ]);
 });
 
-it('every drain ends once the balancers answer yes', () => {
+it('every drain completes once the balancers answer yes', () => {
   const node = fc.constantFrom('a', 'b', 'c');
   const answer: fc.Arbitrary<Answer> = fc.oneof(
     fc.record({ applied: fc.boolean(), inFlight: fc.nat(3) }),

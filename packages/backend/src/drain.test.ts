@@ -4,7 +4,7 @@ import { type AskBalancers, Drain, type DrainParts } from './drain.ts';
 
 type Script = (question: string, node: string, turn: number) => 'yes' | 'no' | 'silence' | 'failure';
 
-/** Balancers that answer by a script; `turn` counts how often one was asked the question, from 1. */
+/** The balancers answer from a script. `turn` counts how often one has received the query, starting at 1. */
 function balancers(script: Script): { ask: AskBalancers; questions: string[] } {
   const questions: string[] = [];
   const ask: AskBalancers = async (question, nodes, { signal, onAnswer }) => {
@@ -48,7 +48,7 @@ function drainOf(
 }
 
 describe('a drain', () => {
-  it('ends at once without a balancer', async () => {
+  it('completes at once without a balancer', async () => {
     const { ask, questions } = balancers(() => 'yes');
     await drainOf([], ask).drain.run(budget());
     expect(questions).toEqual([]);
@@ -66,7 +66,7 @@ describe('a drain', () => {
     ]);
   });
 
-  it('asks again a balancer that could not drain the node or has requests, and when its own agent is away', async () => {
+  it('repeats the query if a balancer could not drain the node or has requests, or if the local agent is down', async () => {
     const { ask, questions } = balancers((question, _, turn) => {
       if (turn > 2) return 'yes';
       return question === 'drain' && turn === 1 ? 'failure' : 'no';
@@ -129,7 +129,7 @@ describe('a drain', () => {
     expect(warnings).toEqual([]);
   });
 
-  it('warns that no balancer was asked when they are not known in time', async () => {
+  it('warns that no balancer was queried if none is discovered in time', async () => {
     const { ask, questions } = balancers(() => 'yes');
     const { drain, warnings } = drainOf(undefined, ask);
     const { end, ...rest } = budget();
@@ -156,7 +156,7 @@ describe('a drain', () => {
     expect(questions).toEqual(['drain ha']);
   });
 
-  it('asks a balancer that joins meanwhile', async () => {
+  it('queries a balancer that joins during the drain', async () => {
     const { ask, questions } = balancers((_, node) => (node === 'ha' ? 'silence' : 'yes'));
     const { drain } = drainOf(['ha'], ask);
     const done = drain.run(budget());
@@ -165,7 +165,7 @@ describe('a drain', () => {
     expect(questions).toEqual(['drain ha', 'drain hb', 'idle hb']);
   });
 
-  it('asks a balancer that its first refresh finds, while it waits for the others', async () => {
+  it('queries a balancer that its first refresh finds, while it waits for the others', async () => {
     const { ask, questions } = balancers((_, node) => (node === 'ha' ? 'silence' : 'yes'));
     let seenNew: () => void = () => undefined;
     const seen = new Promise<void>((resolve) => {
@@ -186,7 +186,7 @@ describe('a drain', () => {
   it.each([
     ['no balancer', []],
     ['another one', ['ha']],
-  ])('asks a balancer that only its last refresh finds, with %s before', async (_, known) => {
+  ])('queries a balancer that only its last refresh finds, with %s before', async (_, known) => {
     const { ask, questions } = balancers(() => 'yes');
     let refreshes = 0;
     const { drain } = drainOf(known, ask, async (drain) => {
@@ -197,7 +197,7 @@ describe('a drain', () => {
     expect(questions.slice(-2)).toEqual(['drain new', 'idle new']);
   });
 
-  it('ends with its budget when the members cannot be refreshed', async () => {
+  it('stops at the timeout when the members cannot be refreshed', async () => {
     const { ask } = balancers(() => 'yes');
     const { end, ...rest } = budget();
     const { drain, warnings } = drainOf(['ha'], ask, () => {
@@ -218,7 +218,7 @@ describe('a drain', () => {
     expect(warnings).toMatchObject([{ cut: [{ node: 'ha', inFlight: 0 }] }]);
   });
 
-  it('with no budget asks no balancer, and warns of that', async () => {
+  it('queries no balancer and logs a warning if the timeout is zero', async () => {
     const { ask, questions } = balancers(() => 'yes');
     const { drain, warnings } = drainOf(['ha'], ask);
     const { end, ...rest } = budget();

@@ -29,7 +29,7 @@ it('waits for one that has just started', async () => {
   expect(await check(up(1), { up: false })).toEqual(notUp);
 });
 
-it('fails one that is down, and when s6 does not answer', async () => {
+it('fails if the app is down or s6 does not respond', async () => {
   expect(await check({ up: false })).toEqual(notUp);
   const status = () => Promise.reject(new Error('no s6'));
   expect(await staysUp({ status }, ['app'], signal)).toMatchObject({ passed: false, problem: 'no s6' });

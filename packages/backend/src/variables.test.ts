@@ -40,7 +40,7 @@ describe('ROLLCALL_ROUTE', () => {
     expect(variables.routes.parse(routes(4000))).toBeUndefined();
   });
 
-  it.each(['shop/..', 'tcp:0', '/a,tcp:80', 'shop.example.com:8080', '/a b', ','])('refuses %j', (text) => {
+  it.each(['shop/..', 'tcp:0', '/a,tcp:80', 'shop.example.com:8080', '/a b', ','])('rejects %j', (text) => {
     expect(variables.routes.parse(text)).toBeUndefined();
   });
 });
@@ -50,7 +50,7 @@ describe('ROLLCALL_SERVICE', () => {
     expect(variables.service.parse(text)).toBe(text);
   });
 
-  it.each(['-web', 'a b', 'web\n', 's'.repeat(33), '}}{{'])('refuses %j', (text) => {
+  it.each(['-web', 'a b', 'web\n', 's'.repeat(33), '}}{{'])('rejects %j', (text) => {
     expect(variables.service.parse(text)).toBeUndefined();
   });
 });

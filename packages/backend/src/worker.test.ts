@@ -61,7 +61,7 @@ it("is ready when the image's own check passes, too", async () => {
   await untilState('ready');
 });
 
-it('is drained when its app has ended, and starts it when that is undone', async () => {
+it('is drained when its app has exited, and restarts the app when the drain is cancelled', async () => {
   worker = start();
   await untilState('ready');
   await worker.drain({ signal: new AbortController().signal, deadline: 0 });

@@ -21,7 +21,7 @@ function custom(...ages: [issuer: string, days: number][]) {
   return parseCustomCertificates(files).certificates;
 }
 
-it('an order that never ends does not hold up another host', async () => {
+it('an order that never completes does not block another host', async () => {
   const { world, peer } = start();
   peer.fault = 'hanging';
   await world.run(2 * SECOND);
@@ -147,7 +147,7 @@ it('an expired custom certificate does not stop the renewal of an automatic one'
   expect([status()?.certificate?.issuer, world.issued.length]).toEqual(['Example CA', 2]);
 });
 
-it('a restart ends a long backoff, because the configuration may have been corrected', async () => {
+it('a restart resets a long backoff, because the configuration may have been corrected', async () => {
   const { world, peer } = start();
   world.caFault = 'rejecting';
   await world.run(DAY, MINUTE);

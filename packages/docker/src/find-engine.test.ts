@@ -52,7 +52,7 @@ async function engineAtPort(): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-/** What `docker context create` writes. */
+/** Writes the same files as `docker context create`. */
 function makeContext(name: string, endpoint: object, certificates: Readonly<Record<string, string>> = {}) {
   const id = createHash('sha256').update(name).digest('hex');
   const files = Object.entries(certificates).map(([file, from]) => {
@@ -77,7 +77,7 @@ function makeCertificate(name: string) {
 }
 
 describe('DOCKER_HOST', () => {
-  it('is used, and no other engine when it does not answer', async () => {
+  it('is used, with no fallback to another engine if it does not respond', async () => {
     const own = `unix://${await engineAtSocket()}`;
     const host = `unix://${join(directory, 'absent.sock')}`;
     vi.stubEnv('DOCKER_HOST', host);
@@ -144,7 +144,7 @@ describe("docker's context", () => {
     expect((await findEngine()).host).toBe(third);
   });
 
-  it('that is absent or does not answer is named, and no other engine is used', async () => {
+  it('that is absent or does not respond is named, and no other engine is used', async () => {
     const own = `unix://${await engineAtSocket()}`;
     makeContext('far', { Host: 'unix:///absent.sock' });
     vi.stubEnv('DOCKER_CONTEXT', 'far');

@@ -24,7 +24,7 @@ let view: View | undefined;
 let role: Balancer;
 let problem: string | undefined;
 let template: TemplateSource;
-/** Why HAProxy refuses a configuration. */
+/** The reason why HAProxy rejects a configuration. */
 const complaint = vi.fn(async (): Promise<string | undefined> => undefined);
 const warn = vi.fn();
 const handlers = new Map<string, AnswerHandler<unknown, unknown>>();
@@ -119,7 +119,7 @@ async function end(): Promise<void> {
 beforeEach(() => start(viewOf(backend('s1'), backend('s2'))));
 afterEach(end);
 
-/** A task that ends when the test releases it. */
+/** Creates a task that finishes when the test releases it. */
 function defer() {
   let begin = () => {};
   let end = () => {};
@@ -180,7 +180,7 @@ it('has written all files when it is closed', async () => {
   ]);
 });
 
-it('retries a refused template on request only', async () => {
+it('retries a rejected template on request only', async () => {
   await rm(join(directory, 'haproxy.cfg'), { force: true });
   complaint.mockResolvedValueOnce('unknown keyword');
   role.refresh();
@@ -195,35 +195,35 @@ it('retries a refused template on request only', async () => {
   expect(complaint).toHaveBeenCalled();
 });
 
-describe('a node that asks to be drained', () => {
-  it('is out of rotation when it is answered', async () => {
+describe('a node that requests a drain', () => {
+  it('is out of rotation by the time its query is answered', async () => {
     haproxy.change('s1', { inFlight: 3 });
     expect(await ask(drainQuery, 's1')).toEqual({ applied: true, inFlight: 3 });
     expect(haproxy.server('s1')?.mode).toBe('maint');
   });
-  it('is told that nothing is in flight when this instance has no server', async () => {
+  it('learns that nothing is in flight when this instance has no server', async () => {
     haproxy.change('s1', { inFlight: 3 });
     expect(await ask(drainQuery, 's1', 'b0')).toEqual({ applied: true, inFlight: 0, idle: true });
     expect(await ask(drainQuery, 's9')).toEqual({ applied: true, inFlight: 0, idle: true });
     expect(haproxy.server('s1')?.mode).toBe('ready');
   });
-  it('cannot ask for another node', async () => {
+  it('cannot drain another node', async () => {
     await expect(ask(drainQuery, 's1', 'b1', 's2')).rejects.toMatchObject({ code: 'DRAIN_REFUSED' });
     expect(haproxy.server('s1')?.mode).toBe('ready');
   });
-  it('is out of rotation even when HAProxy refuses another change', async () => {
+  it('is out of rotation even when HAProxy rejects another change', async () => {
     haproxy.refuses = (step) => step.do === 'add';
     view = viewOf(backend('s1'), backend('s2'), backend('s0'));
     expect(await ask(drainQuery, 's1')).toEqual({ applied: true, inFlight: 0, idle: true });
   });
-  it('is not reported as out of rotation while HAProxy does not answer', async () => {
+  it('is not reported as out of rotation while HAProxy does not respond', async () => {
     haproxy.isDown = true;
     expect(await ask(drainQuery, 's1')).toEqual({ applied: false, inFlight: 0 });
   });
 });
 
-describe('a node that asks whether it is idle', () => {
-  it('is answered when it is idle', async () => {
+describe('a node that queries whether it is idle', () => {
+  it('gets an answer when it is idle', async () => {
     haproxy.change('s1', { inFlight: 1 });
     const answer = ask(idleQuery, 's1');
     haproxy.change('s1', { inFlight: 0 });
@@ -235,7 +235,7 @@ describe('a node that asks whether it is idle', () => {
   });
 });
 
-it('the node has a problem while HAProxy does not answer, and none afterwards', async () => {
+it('the node has a problem while HAProxy does not respond, and none afterwards', async () => {
   haproxy.isDown = true;
   await role.reconcile();
   expect(problem).toContain('HAProxy is down');
@@ -311,7 +311,7 @@ describe('when it stops', () => {
     await vi.advanceTimersByTimeAsync(60_000);
     expect(haproxy.readings).toBe(readings);
   });
-  it('ends HAProxy when nothing is in flight, as idle clients would keep it running', async () => {
+  it('stops HAProxy when nothing is in flight, because idle clients would keep it running', async () => {
     let end = () => {};
     services.down.mockImplementationOnce(
       () =>
@@ -329,7 +329,7 @@ describe('when it stops', () => {
     await drainUntilTimeout();
     expect(warn).toHaveBeenCalledWith({ inFlight: 1 }, expect.stringContaining('aborting the requests'));
   });
-  it('does not count HAProxy as idle while it does not answer', async () => {
+  it('does not count HAProxy as idle while it does not respond', async () => {
     services.down.mockImplementationOnce(() => new Promise(() => {}));
     haproxy.isDown = true;
     await drainUntilTimeout();
@@ -338,7 +338,7 @@ describe('when it stops', () => {
       expect.stringContaining('aborting the requests'),
     );
   });
-  it('can be undone', async () => {
+  it('can be cancelled', async () => {
     await role.drain(budget());
     await role.undrain();
     expect(services.up).toHaveBeenCalledWith('haproxy');

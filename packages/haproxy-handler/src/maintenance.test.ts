@@ -16,7 +16,7 @@ afterEach(() => rm(directory, { recursive: true }));
 const handlers = new Map<string, (payload: unknown) => Promise<unknown>>();
 const log = { debug() {}, info() {}, warn() {}, error() {} };
 
-/** A balancer, which asks the others directly. */
+/** Creates a balancer that queries the others directly. */
 async function balancer(
   name: string,
 ): Promise<{ maintenance: Maintenance; say: (service: string, word: string) => Promise<void> }> {
@@ -44,7 +44,7 @@ const untilSaved = (name: string, text: string) =>
     60_000,
   );
 
-it('what is said at one balancer holds at all, also after a restart, and the last word counts', async () => {
+it('a change at one balancer reaches all, survives a restart, and overrides earlier changes', async () => {
   const [ha, ha2] = [await balancer('ha'), await balancer('ha2')];
   ha.maintenance.follow(['ha2']);
   await ha.say('shop', 'on\n');

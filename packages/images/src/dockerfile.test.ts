@@ -9,7 +9,7 @@ test('the last image is the one that the image descends from', () => {
   ]);
 });
 
-test("a stage's name is no image", () => {
+test('a stage name is not an image', () => {
   expect(imagesNamedByFrom('FROM rollcall/base AS one\nFROM One AS two\n')).toEqual(['rollcall/base']);
 });
 

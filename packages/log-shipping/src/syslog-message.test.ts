@@ -74,7 +74,7 @@ it.each([
   'tcp://logs/x',
   'tcp://a b',
   'tcp://u:p@h',
-])('%s is refused as a collector', (text) => {
+])('%s is rejected as a collector', (text) => {
   expect(parseCollector(text)).toBeUndefined();
 });
 

@@ -3,7 +3,7 @@ import { type AgentSettings, agentConfig } from './agent-config.ts';
 
 const settings: AgentSettings = { name: 's1', gossipPort: 7946, rpcPort: 7373, rpcAuth: 'secret' };
 
-test('an agent listens for gossip everywhere, for RPC on loopback, and leaves only when asked to', () => {
+test('an agent listens for gossip on all interfaces, for RPC on loopback, and leaves only on request', () => {
   expect(agentConfig(settings)).toEqual({
     node_name: 's1',
     bind: '0.0.0.0:7946',
@@ -40,7 +40,7 @@ test.each<[string, Partial<AgentSettings>]>([
   ['a host name to advertise', { advertise: 'example.com' }],
   ['a port to advertise that is none', { advertise: '10.0.0.1:0' }],
   ['half an address to advertise', { advertise: '10.0.0:1' }],
-])('%s is refused', (_what, wrong) => {
+])('%s is rejected', (_what, wrong) => {
   expect(() => agentConfig({ ...settings, ...wrong })).toThrow(
     expect.objectContaining({ code: 'AGENT_CONFIG_INVALID' }),
   );

@@ -63,7 +63,7 @@ test('tags are broadcast again if the agent has dropped their broadcast, but not
   expect(tagChanges).toEqual([change, { Tags: {}, DeleteTags: [] }, change]);
 });
 
-test('a connection that has ended is not used again', async () => {
+test('a closed connection is not reused', async () => {
   const { fake, agent } = await open();
   await agent.join(['10.0.0.1']);
   fake.down();

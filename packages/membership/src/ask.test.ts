@@ -14,7 +14,7 @@ const payload = { node: 's1', boot: 'x' };
 const asking = (send: SendQuery) =>
   ask({ self: 's1', records: [], send, log }, drainQuery, payload, { nodes: ['ha'], timeoutMs: 1_000 });
 
-test('when the agent ends during a query, its nodes are missing at the deadline', async () => {
+test('when the agent exits during a query, its nodes are missing at the deadline', async () => {
   const result = asking(async () => {});
   await vi.advanceTimersByTimeAsync(1_000);
   expect(await result).toMatchObject({ missing: ['ha'] });

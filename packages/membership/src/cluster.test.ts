@@ -48,7 +48,7 @@ test.each([true, false])('its own tags are in the view at once, with events: %s'
   const commands = new Set<string>();
   agent = await FakeAgent.listen(({ command, seq, body }, connection) => {
     commands.add(command);
-    // It never answers, as if the tags were never gossiped.
+    // It never responds, as if the tags were never gossiped.
     if (command === 'tags') own = { ...self, Tags: (body as { Tags: object }).Tags };
     else connection.reply(seq, command === 'members' ? { Members: [own] } : undefined);
   });

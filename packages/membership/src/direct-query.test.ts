@@ -110,7 +110,7 @@ test('the gossiped copy gets the same answer, and does not drain the node again'
   expect(handler).toHaveBeenCalledTimes(2);
 });
 
-test('any query survives its line, and a truncated line is no query', () => {
+test('any query survives a round trip, and a truncated line is rejected', () => {
   const name = fc.stringMatching(/^[\w.-]{1,63}$/);
   const Payload = fc
     .uint8Array({ minLength: 1, maxLength: 1024, size: 'max' })

@@ -18,7 +18,7 @@ test('a reason from another node is one short line', () => {
   expect(sealRefusal('x'.repeat(5_000)).length).toBeLessThan(300);
 });
 
-test('anything else is refused with one line', () => {
+test('anything else is rejected with one line', () => {
   const bytes = fc.oneof(
     fc.uint8Array(),
     fc.json().map((text) => Buffer.from(text)),

@@ -9,7 +9,7 @@ const at = { address: '127.0.0.1', port: server.port };
 
 afterEach(() => void vi.useRealTimers());
 
-test('a node that ends is believed only where the other one knows it', async () => {
+test('a farewell is accepted only from a known node', async () => {
   const onFarewell = vi.fn(async () => true);
   server.onFarewell = onFarewell;
   // A stalled process would exceed the timeout.
@@ -21,7 +21,7 @@ test('a node that ends is believed only where the other one knows it', async () 
   expect(await sayFarewell(s1, at)).toBe(false);
 });
 
-test('a node of an earlier release does not answer, and nobody waits for it', async () => {
+test('a node of an earlier release does not respond, and causes no delay', async () => {
   server.onFarewell = undefined;
   expect(await sayFarewell(s1, at)).toBe(false);
 });

@@ -22,7 +22,7 @@ test.each([
   ['not base64!', 'not base64'],
   [base64(32).replaceAll('+', '-').replaceAll('/', '_'), 'not base64'],
   [base64(32).replace('=', ''), 'not base64'],
-])('%j is refused, and not shown', (text, why) => {
+])('%j is rejected, and not shown', (text, why) => {
   expect(() => parseGossipKey(text)).toThrow(
     expect.objectContaining({ code: 'GOSSIP_KEY_INVALID', message: expect.stringContaining(why) }),
   );

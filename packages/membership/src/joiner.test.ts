@@ -210,7 +210,7 @@ test('one join is enough when it brings all other members', async () => {
   expect(joined).toHaveLength(1);
 });
 
-test('a seed that does not answer does not delay a join by another', async () => {
+test('an unresponsive seed does not delay a join through another', async () => {
   const { joined } = create([member(1)], {
     resolveSeeds: async () => [2, 3].map(at),
     isReachable: (address) => (address === at(2) ? new Promise(() => {}) : Promise.resolve(true)),

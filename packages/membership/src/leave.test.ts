@@ -28,7 +28,7 @@ it('waits only until the agent has begun to leave where no other node is left', 
   expect(members).toHaveBeenCalledTimes(2);
 });
 
-it('ends when its time is over', async () => {
+it('returns at the timeout', async () => {
   const over = new AbortController();
   const members = async () => {
     over.abort();

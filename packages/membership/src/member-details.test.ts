@@ -13,7 +13,7 @@ const server = await IdentityServer.listen({ name: 's1', boot: 'b1' }, 0);
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] }));
 afterEach(() => void vi.useRealTimers());
 
-/** As others see it. */
+/** This is the member as other nodes see it. */
 function member(more: Partial<BackendTags> = {}, port = server.port): Member {
   const tags: BackendTags = {
     role: 'backend',
@@ -54,7 +54,7 @@ test('those from before hold until new ones come', async () => {
   expect(members).toMatchObject([{ tags: { settings: 'sticky=off', state: 'draining' } }]);
 });
 
-test('a member whose details cannot be had is refused, and others are not affected', async () => {
+test('a member whose details cannot be fetched is rejected, and others are not affected', async () => {
   const closed = createServer().listen(0, '127.0.0.1');
   await once(closed, 'listening');
   const { port } = closed.address() as { port: number };
@@ -68,7 +68,7 @@ test('a member whose details cannot be had is refused, and others are not affect
   });
 });
 
-test('details that nobody needs are not asked for', async () => {
+test('unneeded details are not requested', async () => {
   server.details = '';
   const { members } = await details(false).complete({ members: [member()] });
   expect(members).toMatchObject([{ tags: { claims: [{ route: 'none.invalid', since: 0 }] } }]);

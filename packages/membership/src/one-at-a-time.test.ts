@@ -26,7 +26,7 @@ test('it runs at once, and once more for all requests meanwhile', async () => {
   expect(runs).toHaveLength(2);
 });
 
-test('it never runs twice at a time, not even for a request at the moment when a run ends', async () => {
+test('never runs concurrently, even for a request that arrives just as a run finishes', async () => {
   const { runs, task } = create();
   const third = task.run().then(() => task.run());
   const second = task.run();

@@ -63,7 +63,7 @@ test('an event during a refresh is followed by another refresh', async () => {
   expect(began).toEqual([0, 10]);
 });
 
-test('a refresh that is asked for begins at once, and serves the event that was waiting', async () => {
+test('a refresh that is requested begins at once, and serves the event that was waiting', async () => {
   open(60);
   void schedule.refreshNow();
   await vi.advanceTimersByTimeAsync(60);
@@ -76,7 +76,7 @@ test('a refresh that is asked for begins at once, and serves the event that was 
   expect(began).toEqual([0, 60]);
 });
 
-test('a refresh that is asked for during another begins as soon as that one is over', async () => {
+test('a refresh that is requested during another begins as soon as that one finishes', async () => {
   open(100);
   void schedule.refreshNow();
   await vi.advanceTimersByTimeAsync(50);

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { isKnownBefore, parseRoute, parseRoutes, portRouteOf, routesProblem, tcpPortOf } from './route.ts';
 
-/** The routes that the first release accepts. It refuses members with any other. */
+/** The routes that the first release accepts. It rejects members with any other. */
 const isReadBefore = (route: string) =>
   /^tcp:\d+$/.test(route) ||
   (/^(?:[a-z0-9][a-z0-9-]{0,62}(?:\.[a-z0-9][a-z0-9-]{0,62})*)?(?:\/[A-Za-z0-9._~%+:=&@-]+)*$/.test(route) &&
@@ -114,7 +114,7 @@ it.each([
   ['/a,', 'it is empty'],
   ['tcp://db:5432', 'tcp:PORT'],
   ['/api,tcp:5432', 'cannot have both'],
-])('%s is refused with the reason', (text, why) => {
+])('%s is rejected with the reason', (text, why) => {
   expect(parseRoutes(text)).toBeUndefined();
   expect(routesProblem(text)).toContain(why);
 });

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { formatEndpoint, parseEndpoint } from './endpoint.ts';
 import { parseSeed, resolveSeeds } from './seeds.ts';
 
-test('a seed that is not an address is refused by name', () => {
+test('a seed that is not an address is rejected by name', () => {
   const code = 'SEED_INVALID';
   const message = expect.stringContaining('"a b"');
   expect(() => parseSeed('a b', 7946)).toThrow(expect.objectContaining({ code, message }));

@@ -55,7 +55,7 @@ test.each<[string, (request: Request, connection: Connection) => void]>([
     ({ seq }, connection) => [connection.reply(seq, joined), connection.reply(seq, joined)],
   ],
   ['a value instead of a header', (_request, connection) => connection.sendRaw(encode('hello'))],
-])('%s ends the connection', async (_what, behave) => {
+])('%s closes the connection', async (_what, behave) => {
   const broken = await connectTo(behave);
   broken.join(['a']).catch(() => {});
   expect(await broken.closed).toMatchObject({ code: 'RPC_GARBLED' });
@@ -65,7 +65,7 @@ test.each([
   ['members without addresses', { Members: [{ Name: 's1', Port: 1, Tags: {}, Status: 'alive' }] }],
   ['members that are not a list', { Members: 5 }],
   ['a text instead of members', 'hello'],
-])('%s: only this answer is refused as garbled', async (_what, body) => {
+])('%s: only this response is rejected as malformed', async (_what, body) => {
   const odd = await connectTo(({ command, seq }, connection) =>
     connection.reply(seq, command === 'members' ? body : joined),
   );
@@ -91,13 +91,13 @@ test('an error comes with a body, except for a missing key', async () => {
   expect(last).toMatchObject({ status: 'fulfilled' });
 });
 
-test('records of several streams may come between answers, in any order', async () => {
+test('records of several streams may arrive between responses, in any order', async () => {
   const logs: string[] = [];
   const records: QueryRecord[] = [];
   const mixed = await connectTo(({ command, seq }, connection) => {
     connection.reply(seq, command === 'join' ? joined : undefined);
     if (command !== 'join') return;
-    // The monitor was asked for first, the query second.
+    // The monitor was requested first, the query second.
     const [monitor, asked] = [seq - 2, seq - 1];
     connection.reply(asked, { Type: 'response', From: 's1', Payload: Uint8Array.of(1) });
     connection.reply(monitor, { Log: 'one' });
@@ -126,7 +126,7 @@ test('a response without a sender is ignored', async () => {
   await vi.waitFor(() => expect(records.map(({ Type }) => Type)).toEqual(['done']), 60_000);
 });
 
-test('a closed connection is read, but not delivered, until the agent has ended it, too', async () => {
+test('a closed connection is read, but nothing is delivered, until the agent also closes it', async () => {
   const busy = await connectTo(({ command, seq }, connection) => {
     connection.reply(seq);
     if (command !== 'monitor') return;
@@ -144,14 +144,14 @@ test('a closed connection is read, but not delivered, until the agent has ended 
   await vi.waitFor(() => expect(agent?.endings).toEqual(['ended']), 60_000);
 });
 
-test('closing ends in time when the agent does not end the connection', async () => {
+test('closing times out if the agent does not close the connection', async () => {
   const open = await connectTo(() => {});
   agent?.keepOpen();
   await open.close(10);
   expect(await open.closed).toMatchObject({ code: 'RPC_CLOSED' });
 });
 
-test('a command fails in time when the agent does not answer', async () => {
+test('a command times out if the agent does not respond', async () => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
   const silent = await connectTo(() => {});
   const pending = expect(silent.members()).rejects.toMatchObject({

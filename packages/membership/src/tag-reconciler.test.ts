@@ -34,7 +34,7 @@ test('tags are applied when the agent is first seen, and settled when it shows t
   expect(applied).toHaveLength(1);
 });
 
-test('it refreshes until the agent shows the new tags, long before it answers', async () => {
+test('it refreshes until the agent shows the new tags, long before it responds', async () => {
   const shown = [{}, {}, one];
   const { reconciler } = create(() => reconciler.observe(shown.shift()));
   reconciler.observe({});
@@ -42,7 +42,7 @@ test('it refreshes until the agent shows the new tags, long before it answers', 
   expect(shown).toEqual([]);
 });
 
-test('it refreshes when the agent has answered, at the latest', async () => {
+test('it refreshes when the agent has responded, at the latest', async () => {
   let refreshes = 0;
   const { applied, reconciler } = create(() => {
     refreshes += 1;
@@ -113,7 +113,7 @@ test('an agent that has forgotten its tags gets them again', async () => {
   await settled;
 });
 
-test('tags that the agent refuses are an error, and are tried again', async () => {
+test('tags that the agent rejects are an error, and are tried again', async () => {
   const { applied, reconciler } = create();
   reconciler.observe({});
   const set = reconciler.set(one);
@@ -146,7 +146,7 @@ test('returning to the former tags after a restart of the agent resolves all cal
   await set;
 });
 
-test('refused tags reject only for those who wait for them', async () => {
+test('rejected tags fail only the callers that wait for them', async () => {
   const { applied, reconciler } = create();
   reconciler.observe({});
   const refused = reconciler.set(one);
@@ -158,7 +158,7 @@ test('refused tags reject only for those who wait for them', async () => {
   await later;
 });
 
-test('a refusal of tags that are in the record already is ignored', async () => {
+test('a rejection of tags that are in the record already is ignored', async () => {
   const { applied, reconciler } = create();
   reconciler.observe({});
   const set = reconciler.set(one);

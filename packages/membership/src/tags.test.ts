@@ -140,7 +140,7 @@ test.each<[string, Record<string, unknown>, string]>([
     { ...raw, boot: 'x'.repeat(500) },
     `tag "boot" must be lower-case letters and digits, but is "${'x'.repeat(39)}...`,
   ],
-])('%s is refused, and the reason names the tag', (_what, tags, refused) => {
+])('%s is rejected, and the reason names the tag', (_what, tags, refused) => {
   expect(parseTags(tags)).toEqual({ refused });
 });
 
@@ -161,7 +161,7 @@ test('changed tags are either rejected with a one-line reason or survive a round
   expect(Math.min(outcomes.accepted, outcomes.rejected)).toBeGreaterThan(40);
 });
 
-test('tags that others would refuse are not announced', () => {
+test('tags that others would reject are not announced', () => {
   const code = { code: 'TAGS_INVALID' };
   expect(() => encodeTags({ ...backend, port: 0 })).toThrow(expect.objectContaining(code));
   expect(() => encodeTags({ role: 'backend', boot: 'x' })).toThrow(expect.objectContaining(code));

@@ -24,7 +24,7 @@ test('members come sorted by name, whatever the order of the agent', () => {
   });
 });
 
-test('an invalid member is refused, without an effect on the others', () => {
+test('an invalid member is rejected, without an effect on the others', () => {
   const { members } = viewOf([
     record('good'),
     record('bad name'),

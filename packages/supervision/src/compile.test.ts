@@ -160,19 +160,19 @@ describe('the stop of compiled services', () => {
     ).toEqual(['first:stop', 'unsaid:stop second:stop', 'last:stop']);
   });
 
-  it('has the overtime of a service beside the next order, or at the end', () => {
+  it('has the overtime of a service alongside the next order, or at the end', () => {
     expect(
       stepsOf(service('first', { order: 1, overtimeMs: 100 }), service('second', { overtimeMs: 100 })),
     ).toEqual(['first:stop', 'second:stop first:overtime', 'second:overtime']);
   });
 
-  it('is the same for every signal that asks for it', () => {
+  it('is the same for every signal that triggers it', () => {
     const scandir = compiled();
     expect(contentOf(scandir, '.s6-svscan/SIGINT')).toBe(contentOf(scandir, '.s6-svscan/SIGTERM'));
     expect(contentOf(scandir, '.s6-svscan/SIGQUIT')).toBe(contentOf(scandir, '.s6-svscan/SIGTERM'));
   });
 
-  it('sends no second signal to a service that was asked to end before', () => {
+  it('sends no second signal to a service that is already stopping', () => {
     expect(contentOf(compiled(), 'app/data/stop')).toContain('if -n { eltest -e down } s6-svc -D .');
   });
 
@@ -194,7 +194,7 @@ describe('the stop of compiled services', () => {
   });
 });
 
-it('refuses two services of one name', () => {
+it('rejects two services with the same name', () => {
   const service: Service = { name: 'app', command: ['x'] };
   expect(() => compile([service, service])).toThrow(expect.objectContaining({ code: 'SERVICE_REPEATED' }));
 });

@@ -11,7 +11,7 @@ it('the README explains every error code in the same words', () => {
   expect(Object.fromEntries(rows)).toEqual(SUPERVISION_ERRORS);
 });
 
-it('an error says what went wrong, what to do and why', () => {
+it('an error has a message, advice and a cause', () => {
   const cause = new Error('no such program');
   expect(new SupervisionError('CONTROL_FAILED', 'app could not be stopped', { cause })).toMatchObject({
     name: 'SupervisionError',

@@ -6,7 +6,7 @@ import type { Supervisor } from './supervisor.ts';
 const log = { info: () => undefined, error: vi.fn() };
 const steady: ServiceStatus = { name: 'steady', up: true, ready: true, held: false, since: 0 };
 
-// With a supervisor that fails, or misses an event, as s6 cannot be made to; the rest is tested with the real one.
+// A fake supervisor fails or misses events here, which s6 cannot be made to do. Other tests use the real one.
 let statuses: () => Promise<ServiceStatus[]>;
 const up = vi.fn(async () => undefined);
 const supervisor = {
@@ -92,7 +92,7 @@ describe('the backoff of a service', () => {
     expect(pauseOf({ since: 5 }, pause, FIRST_MS)).toBe(pause);
   });
 
-  it('ends in time, or when the clock is set back', () => {
+  it('times out, or stops when the clock is set back', () => {
     const pause = { startedAt: 5000, durationMs: 1000 };
     expect([5000, 5400, 6000, 9000, 4999].map((now) => msLeft(pause, now))).toEqual([1000, 600, 0, 0, 0]);
   });

@@ -60,7 +60,7 @@ describe('a service', () => {
       'restart.backoff.forSeconds',
       { restart: { backoff: { deaths: 1, withinSeconds: 1, forSeconds: 0.5 } } },
     ],
-  ])('with a bad %s is refused, and the error names it', (field, part) => {
+  ])('with a bad %s is rejected, and the error names it', (field, part) => {
     const service = { ...valid, ...part };
     expect(() => defineService(service)).toThrow(
       expect.objectContaining({

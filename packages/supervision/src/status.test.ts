@@ -26,7 +26,7 @@ describe('the status of a service', () => {
     });
   });
 
-  it('is down, with how it ended', () => {
+  it('is down, with its exit status', () => {
     expect(parse('false true true true -1 3 NA')).toEqual({
       name: 'app',
       up: false,

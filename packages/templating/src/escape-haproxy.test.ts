@@ -14,7 +14,7 @@ it.each([
   expect(escapeHaproxy(value)).toBe(word);
 });
 
-it.each(['', 'a\nb', 'a\rb', 'a\0b', 'a\tb', '\u0085', '\u007f'])('refuses %j', (value) => {
+it.each(['', 'a\nb', 'a\rb', 'a\0b', 'a\tb', '\u0085', '\u007f'])('rejects %j', (value) => {
   expect(() => escapeHaproxy(value)).toThrow(RangeError);
 });
 

@@ -81,7 +81,7 @@ it.each([
   expect(decodeText(bytes, 'my.hbs')).toBe(TEXT);
 });
 
-it('an older code page is refused, with its line and what to do', () => {
+it('a legacy code page is rejected with the line number and advice', () => {
   const bytes = Buffer.from('backend web\r\n  # für Zoë\r\n', 'latin1');
   expect(() => decodeText(bytes, '/etc/my.hbs')).toThrow(
     '/etc/my.hbs was not read: line 2 is not valid UTF-8. Save it as UTF-8.',

@@ -66,7 +66,7 @@ it.each([
   expect(error.message).toContain(`"${subject}" has no value`);
 });
 
-it('an error says file, line and column, also in a partial', () => {
+it('an error reports the file, line and column, even in a partial', () => {
   expect(errorOf(() => render('one\n  {{nme}}', {}))).toMatchObject({ file: 'a.hbs', line: 2, column: 5 });
   const partials = { part: '\n\n{{nme}}' };
   expect(errorOf(() => render('{{> part}}', {}, { partials }))).toMatchObject({
@@ -98,7 +98,7 @@ it.each([
   ['{{#if a}}', 'TEMPLATE_SYNTAX', undefined],
   ['{{#if a}}{{/each}}', 'TEMPLATE_SYNTAX', undefined],
   ['{{a', 'TEMPLATE_SYNTAX', undefined],
-])('is refused when it is compiled: %s', (text, code, subject) => {
+])('is rejected when it is compiled: %s', (text, code, subject) => {
   const options = { ...plain, helpers: { wrap: String }, partials: { part: '' } };
   expect(errorOf(() => compileTemplate(text, options))).toMatchObject({ code, subject });
 });
@@ -107,11 +107,11 @@ it('a syntax error has its line', () => {
   expect(errorOf(() => compileTemplate('a\n{{#if a}}\n{{b}}}\n{{/if}}', plain))).toMatchObject({ line: 3 });
 });
 
-it.each([[null], [{}], [[]], [() => 'x']])('refuses a value that is neither text nor number: %s', (a) => {
+it.each([[null], [{}], [[]], [() => 'x']])('rejects a value that is neither text nor number: %s', (a) => {
   expect(errorOf(() => render('{{a}}', { a }))).toMatchObject({ code: 'VALUE_REFUSED', subject: 'a' });
 });
 
-it('has the reason of the escape function for a value that it refuses', () => {
+it('reports why the escape function rejects a value', () => {
   const tooOdd = () => {
     throw new RangeError('is too odd');
   };

@@ -15,7 +15,7 @@ describe('ROLLCALL_COMMAND', () => {
     },
   );
 
-  it.each(['"node server.js"', "'node server.js'", 'node server.js\r'])('refuses %j', (text) => {
+  it.each(['"node server.js"', "'node server.js'", 'node server.js\r'])('rejects %j', (text) => {
     expect(() => readConfig({ ROLLCALL_COMMAND: text }, role.variables)).toThrow('remove the quotes');
   });
 });

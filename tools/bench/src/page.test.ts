@@ -16,7 +16,7 @@ const result: Result = {
   missing: ['10,000 servers: no answer'],
 };
 
-it('shows every table with the command, the day and the machine, and says a missed goal plainly', () => {
+it('shows every table with its command, date and machine, and reports a missed goal', () => {
   const text = page([result], [{ name: 'change', about: 'What one change costs.' }]);
   expect(text).toContain('| 1,000 servers | 5 ms |     7 ms | **missed** (1) |');
   expect(text).toContain('1. HAProxy\n');

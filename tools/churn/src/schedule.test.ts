@@ -35,7 +35,7 @@ it('keeps the totals, the time and the limits of the number of nodes', () => {
   );
 });
 
-it('refuses totals that cannot keep the number of nodes within its limits', () => {
+it('rejects totals that cannot keep the number of nodes within its limits', () => {
   expect(() => schedule({ ...none, stop: 2 }, 60_000, limits, 1)).toThrow(
     '0 joins and 2 stops do not fit together',
   );

@@ -95,7 +95,7 @@ test('a role leaves out the modules that the image has, and nothing else', async
   expect(await runFrom(await bundleRole(directory, []), 'index.js')).toBe('bundled\n');
 });
 
-test('a package that was not built is refused with what to do', async () => {
+test('a package that was not built is rejected with advice', async () => {
   const directory = await workspace.add('@rollcall/it', {});
   await expect(bundleModule(directory)).rejects.toMatchObject({
     code: 'PACKAGE_NOT_BUILT',

@@ -32,7 +32,7 @@ test('dependencies are parents, modules or the role, by their names', async () =
   ]);
 });
 
-test('a parent that Nx would not build first is refused', async () => {
+test('a parent that Nx would not build first is rejected', async () => {
   const directory = await workspace.add('@rollcall/x-image', {}, { Dockerfile: 'FROM rollcall/base:latest' });
   await expect(readImageProject(directory)).rejects.toMatchObject({
     code: 'PROJECT_INVALID',
@@ -40,7 +40,7 @@ test('a parent that Nx would not build first is refused', async () => {
   });
 });
 
-test('a second role is refused', async () => {
+test('a second role is rejected', async () => {
   const dependencies = ['@rollcall/a-handler', '@rollcall/b-handler'];
   const directory = await workspace.add(
     '@rollcall/x-image',
@@ -53,7 +53,7 @@ test('a second role is refused', async () => {
   });
 });
 
-test('a package that is not called an image is refused', async () => {
+test('a package that is not called an image is rejected', async () => {
   const directory = await workspace.add('@rollcall/x', {}, { Dockerfile: 'FROM scratch' });
   await expect(readImageProject(directory)).rejects.toMatchObject({
     code: 'PROJECT_INVALID',

@@ -7,7 +7,7 @@ it('a running process is not gone', () => {
   expect(isGone(ownerOf(process.pid))).toBe(false);
 });
 
-it('a process that has ended is gone', async () => {
+it('a process that has exited is gone', async () => {
   const child = spawn(process.execPath, ['-e', 'setInterval(() => {}, 1000)']);
   await once(child, 'spawn');
   const owner = ownerOf(child.pid ?? 0);

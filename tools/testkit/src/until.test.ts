@@ -48,7 +48,7 @@ it('names the last error of the probe, and has it as its cause', async () => {
   });
 });
 
-it('fails in time when the probe never answers', async () => {
+it('times out if the probe never responds', async () => {
   await expect(until('an answer', () => new Promise(() => {}), quick)).rejects.toMatchObject({
     message: 'Waited 0.06 s for: an answer. The probe never returned.',
   });

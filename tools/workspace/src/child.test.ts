@@ -10,7 +10,7 @@ test("returns the child's exit code", async () => {
   expect(await runScript('process.exit(7)')).toBe(7);
 });
 
-test('returns the exit code of a shell for a child that a signal ended', async () => {
+test("returns a shell's exit code for a child that was killed by a signal", async () => {
   expect(await runScript("process.kill(process.pid, 'SIGKILL')")).toBe(137);
 });
 

@@ -45,7 +45,7 @@ test('does not check the engine of a Docker context', async () => {
   expect(await found({ DOCKER_CONTEXT: 'default' })).toBe(hasOwn);
 });
 
-test('reports a DOCKER_HOST that does not answer, even when an engine can be installed', async () => {
+test('reports a DOCKER_HOST that does not respond, even when an engine can be installed', async () => {
   const env = { DOCKER_HOST: `unix://${workspace}/absent.sock` };
   expect(await engineProblem({ workspace, env, canInstallEngine: true })).toContain(
     `No engine is responding at DOCKER_HOST=${env.DOCKER_HOST}: no such socket.`,

@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from 'vitest';
 
 const workspace = fileURLToPath(new URL('../../..', import.meta.url));
 
-/** The imports of package `to` in package `from` that the workspace's linter refuses. */
+/** The imports of package `to` in package `from` that the workspace's linter rejects. */
 async function refused(imports: [from: string, to: string][]): Promise<[string, string][]> {
   const directory = await mkdtemp(join(tmpdir(), 'rollcall-'));
   onTestFinished(() => rm(directory, { recursive: true }));

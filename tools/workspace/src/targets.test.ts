@@ -41,7 +41,7 @@ test('an image is built after its parents, its packages and the builder', () => 
   ]);
 });
 
-test('tests beside the sources need no build', () => {
+test('tests alongside the sources need no build', () => {
   const { test } = targetsOf('packages/membership', ['src/index.ts', 'src/deep/view.test.ts']);
   expect(test).toBeDefined();
   expect(test?.dependsOn).toBeUndefined();

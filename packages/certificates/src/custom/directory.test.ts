@@ -28,7 +28,7 @@ async function write(entries: Record<string, string | { link: string }>): Promis
 
 const pems = () => directory.certificates.map(({ pem }) => pem);
 
-it('a missing directory is no problem', async () => {
+it('a missing directory is not an error', async () => {
   await rm(root, { recursive: true });
   await directory.reload();
   expect([directory.certificates, directory.problems]).toEqual([[], []]);

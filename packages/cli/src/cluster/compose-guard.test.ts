@@ -17,7 +17,7 @@ const refuse = (all: readonly EngineContainer[], name = 'shop', containers = [] 
   rejectComposeCluster({ name, engine, containers, all });
 
 describe('a cluster that Docker Compose has made', () => {
-  it('is refused, with its directory and project', async () => {
+  it('is rejected, with its directory and project', async () => {
     await expect(refuse([database, node])).rejects.toMatchObject({
       code: 'MADE_BY_COMPOSE',
       advice: expect.arrayContaining([

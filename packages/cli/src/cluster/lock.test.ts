@@ -109,7 +109,7 @@ it('is taken over from a suspended machine, whose command is aborted when it con
   const { fake, take } = setUp();
   await fake.reserve('rollcall.lock.blue', holder({}));
   const lock = await take('up');
-  // As if this process had been suspended.
+  // Simulate a suspension of this process.
   for (const { id } of await fake.containers()) await fake.remove(id);
   await new Promise((resolve) => lock.lost.addEventListener('abort', resolve));
   expect(lock.lost.reason).toMatchObject({ code: 'CLUSTER_TAKEN_OVER' });

@@ -7,7 +7,7 @@ import { versionNotes } from './versions.ts';
 const manifests: Record<string, string> = { old: '{"version":"0.0.1"}', new: '{"version":"1.0.0"}' };
 const engine: Partial<Engine> = { readFile: async (id) => manifests[id] };
 
-it('names what runs another version, and says what to do', async () => {
+it('lists what runs another version, and gives advice', async () => {
   const node = (name: string, id: string, more: Partial<FoundContainer> = {}) =>
     foundContainer(name, { id, ...more });
   const containers = [

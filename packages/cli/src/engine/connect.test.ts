@@ -28,7 +28,7 @@ it('prefers the engine of the workspace around the directory', async () => {
   expect(await connect(join(directory, 'packages', 'app'))).toMatchObject({ host: `unix://${socket}` });
 });
 
-it('has an exit code of its own when no engine answers', async () => {
+it('has a distinct exit code when no engine responds', async () => {
   const host = `unix://${join(directory, 'absent.sock')}`;
   vi.stubEnv('DOCKER_HOST', host);
   await expect(connect(directory)).rejects.toMatchObject({

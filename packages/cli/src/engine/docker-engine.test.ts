@@ -6,7 +6,7 @@ import { dockerAt } from '@rollcall/docker';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { DockerEngine } from './docker-engine.ts';
 
-/** Podman 4.3.1's answers, shortened to what is read of them. */
+/** These are the responses of Podman 4.3.1, reduced to the fields that are read. */
 const PODMAN: Record<string, [status: number, body: unknown]> = {
   'GET /containers/json?all=true': [
     200,
@@ -53,7 +53,7 @@ describe('an engine that is Podman', () => {
     rmSync(directory, { recursive: true });
   });
 
-  it('is asked for the network mode by container, and runs no command in one that has ended', async () => {
+  it("is queried for each container's network mode, and runs no command in one that has exited", async () => {
     const [app] = await engine.containers();
     expect(app).toMatchObject({ name: 'app', state: 'exited', networks: [], labels: {} });
     expect(await engine.networkMode('f381a2')).toBe('host');

@@ -31,7 +31,7 @@ it.each([
   expect(engineError(host, 'start a container', refused(500, words)).code).toBe('PORT_TAKEN');
 });
 
-it('distinguishes a command whose container has ended from one that cannot be run', () => {
+it('distinguishes a command whose container has exited from one that cannot be run', () => {
   const podman = (cause: string) => Object.assign(refused(500, 'x'), { json: { cause, message: 'x' } });
   const ended = [refused(404, 'x'), refused(409, 'x'), podman('container state improper')];
   expect([...ended, podman('no such exec session')].map(isNotRunning)).toEqual([true, true, true, true]);
@@ -41,7 +41,7 @@ it('distinguishes a command whose container has ended from one that cannot be ru
   ]);
 });
 
-it('says what to do about an address that the machine no longer has', () => {
+it('gives advice about an address that the machine no longer has', () => {
   const lost = refused(500, 'listen tcp4 10.0.0.9:80: bind: cannot assign requested address');
   expect(engineError(host, 'start a container', lost)).toMatchObject({
     code: 'ENGINE_FAILED',

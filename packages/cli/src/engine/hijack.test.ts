@@ -26,7 +26,7 @@ async function read({ bytes = FRAME, error = RESET as Error | null, hasInput = t
 it.each([
   ['directly', RESET],
   ['over SSH', DIAL_STDIO],
-])('the output of a command that left input unread ends normally, %s', async (_, error) => {
+])('the output of a command that left input unread closes normally, %s', async (_, error) => {
   expect(await read({ error })).toBe('row');
 });
 

@@ -3,7 +3,7 @@ import { stdoutLines } from './stdout-lines.ts';
 
 const AT = '2026-01-31T12:00:00.000000001Z';
 
-/** As the engine sends what a container wrote: https://docs.docker.com/reference/api/engine/ */
+/** Frames a container's output as the engine does: https://docs.docker.com/reference/api/engine/ */
 function frame(stream: 1 | 2, bytes: string | Buffer): Buffer {
   const content = Buffer.concat([Buffer.from(`${AT} `), Buffer.from(bytes)]);
   const head = Buffer.from([stream, 0, 0, 0, 0, 0, 0, 0]);

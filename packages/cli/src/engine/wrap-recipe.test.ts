@@ -28,7 +28,7 @@ describe('the recipe of an image that makes nodes', () => {
     );
   });
 
-  it('says the port where it is known', () => {
+  it('specifies the port if it is known', () => {
     expect(recipe({ Cmd: ['x'] }, 8000).dockerfile).toContain('\nENV ROLLCALL_PORT=8000\n');
     expect(recipe({ Cmd: ['x'] }).dockerfile).not.toContain('ROLLCALL_PORT');
   });
@@ -51,7 +51,7 @@ describe('the recipe of an image that makes nodes', () => {
     expect(fileIn({}, 'scandir/app/down-signal')).toBeUndefined();
   });
 
-  it("keeps the image's own health check, with Docker's defaults for what it does not say", () => {
+  it("keeps the image's health check, with Docker's defaults for omitted options", () => {
     const health = (config: ImageConfig) => JSON.parse(fileIn(config, 'app/health.json') ?? 'null');
     expect(health({ Healthcheck: { Test: ['CMD', '/health'], Interval: 5e9 } })).toEqual({
       command: ['/health'],

@@ -17,7 +17,7 @@ const labels = (title: string) => ({
   'org.opencontainers.image.version': '1.2.3',
 });
 
-/** As `docker save` writes it: layers first. */
+/** The layers come first, as in the output of `docker save`. */
 const saved = () =>
   archiveOf({
     'layer.tar': Buffer.alloc(2_000_000),
@@ -69,7 +69,7 @@ it.each([
   ]);
 });
 
-it('a missing file is told', async () => {
+it('a missing file is reported', async () => {
   await expect(readArchivedImages(join(directory, 'absent'))).rejects.toThrow(
     /absent cannot be read: ENOENT/,
   );
@@ -81,7 +81,7 @@ it.each([
   ['was cut off', async () => (await buffer(saved())).subarray(0, 1_000_000)],
   ['is another archive', async () => await buffer(archiveOf({ 'package.json': '{}' }))],
   ['only begins as gzip does', async () => Buffer.from([0x1f, 0x8b, 1, 2, 3])],
-])('a file that %s is refused', async (_, content) => {
+])('a file that %s is rejected', async (_, content) => {
   const file = join(directory, 'images.tar');
   await writeFile(file, await content());
   await expect(readArchivedImages(file)).rejects.toMatchObject({

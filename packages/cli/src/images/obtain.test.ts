@@ -66,7 +66,7 @@ describe('an image of Rollcall', () => {
   it.each([
     ['another version', image('odd', '0.0.1'), 'is version 0.0.1'],
     ['another image', image('odd', VERSION, 'rollcall/haproxy'), 'is not rollcall/webapp'],
-  ])('is refused when the registry has %s under its name', async (_, odd, words) => {
+  ])('is rejected when the registry has %s under its name', async (_, odd, words) => {
     vi.stubEnv('ROLLCALL_REGISTRY', 'registry.example.com');
     const { engine, all } = engineWith({}, { [published]: odd });
     await expect(ownImage(engine, webapp, host)).rejects.toMatchObject({

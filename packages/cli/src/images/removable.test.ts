@@ -20,7 +20,7 @@ const images: EngineImage[] = [
   { id: 'wrapped', names: ['shop:2-node', 'team/shop:4'], labels: { 'rollcall.wrapped': '[]' } },
 ];
 
-it('removes what Rollcall made, under the names that it gave, and nothing that people built from it', () => {
+it('removes the images and tags that Rollcall created, but no custom image built from them', () => {
   expect(ownNames(images)).toEqual([
     'rollcall/haproxy:latest',
     'localhost/rollcall/sidecar:latest',

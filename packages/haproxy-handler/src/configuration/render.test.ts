@@ -45,7 +45,7 @@ describe('the built-in template', () => {
       'stats socket ipv4@0.0.0.0:9999 level admin',
     );
   });
-  it('listens on IPv6 beside IPv4, unless there is none', () => {
+  it('listens on IPv6 alongside IPv4, if IPv6 is available', () => {
     const sections = new Set(['web', 'tcp:db', '*:5432']);
     const binds = (ipv6: boolean) =>
       lines(renderConfiguration(builtIn, values({ sections, ipv6 }))).filter((line) =>
@@ -58,7 +58,7 @@ describe('the built-in template', () => {
       'bind :::1936 v6only',
     ]);
   });
-  it('has HTTPS only where challenges can be answered, and HTTP/3 only where it is asked for', () => {
+  it('enables HTTPS only if it can respond to ACME challenges, and HTTP/3 only on request', () => {
     const bindsOf = (more: Partial<ConfigurationValues>) =>
       lines(renderConfiguration(builtIn, values({ ipv6: false, ...more }))).flatMap(
         (line) => /^bind (\S+) ssl .*(alpn \S+)$/.exec(line)?.slice(1).join(' ') ?? [],
@@ -191,11 +191,11 @@ it.each([
   ['a variable that is not there', 'backend web\n{{nme}}', 'UNKNOWN_VARIABLE'],
   ['a partial that is not there', 'backend web\n{{> nme}}', 'UNKNOWN_PARTIAL'],
   ['no place for servers', 'frontend web\n', 'BACKEND_MISSING'],
-])('refuses a template with %s', (_, text, code) => {
+])('rejects a template with %s', (_, text, code) => {
   expect(() => makeConfiguration(own(text), values())).toThrow(expect.objectContaining({ code }));
 });
 
-it('ends its last line even if the template does not', () => {
+it('adds a final newline if the template has none', () => {
   expect(renderConfiguration(own(builtIn.text.trimEnd()), values())).toMatch(/\S\n$/);
 });
 

@@ -28,7 +28,7 @@ it('trusts the listed proxies', async () => {
   });
 });
 
-it.each(['10.0.0.0/33', 'proxy.example', '10.0.0.1,', 'fe80::1%eth0'])('refuses %j as a network', (text) => {
+it.each(['10.0.0.0/33', 'proxy.example', '10.0.0.1,', 'fe80::1%eth0'])('rejects %j as a network', (text) => {
   expect(() => readConfig({ ROLLCALL_TRUSTED_PROXIES: text }, variables)).toThrow(
     'it must be a comma-separated list of addresses and networks, such as 10.0.0.0/8 or fd00::/8',
   );

@@ -104,7 +104,7 @@ describe('at the first start', () => {
     expect(await readdir(directory)).toContain('up-to-date');
     expect(marks(await onDisk())).toEqual(['# first']);
   });
-  it('does not write a configuration that HAProxy refuses', async () => {
+  it('does not write a configuration that HAProxy rejects', async () => {
     refuses = () => 'unknown keyword';
     await update();
     expect(await onDisk()).toBeUndefined();
@@ -186,7 +186,7 @@ describe('while HAProxy runs', () => {
     expect(updater.problem).toMatch(problem);
   });
 
-  describe('a template that HAProxy refuses', () => {
+  describe('a template that HAProxy rejects', () => {
     beforeEach(async () => {
       refuses = (text) => (text.includes('# second') ? 'unknown keyword' : undefined);
       wanted = template('second');
@@ -256,7 +256,7 @@ describe('while HAProxy runs', () => {
     expect(updater.problem).toContain('backend web');
   });
 
-  it('repeats a reload that HAProxy did not answer', async () => {
+  it('retries a reload to which HAProxy did not respond', async () => {
     wanted = template('second');
     haproxy.nextFailure = new BalancerError('HAPROXY_UNREACHABLE', 'gone');
     await expect(update()).rejects.toMatchObject({ code: 'HAPROXY_UNREACHABLE' });
@@ -308,7 +308,7 @@ describe('while HAProxy runs', () => {
     expect(haproxy.reloads).toBe(1);
   });
 
-  describe('a change that HAProxy refuses at run time', () => {
+  describe('a change that HAProxy rejects at run time', () => {
     beforeEach(async () => {
       servers = [server('s1'), server('s2')];
       await update(['add s2']);
@@ -320,18 +320,18 @@ describe('while HAProxy runs', () => {
         last: { why: 'the runtime API rejected: add s2' },
       });
     });
-    it('causes one reload while it is refused', async () => {
+    it('causes one reload while it is rejected', async () => {
       await update(['add s2']);
       expect(haproxy.reloads).toBe(1);
     });
-    it('causes another reload when it is refused again', async () => {
+    it('causes another reload when it is rejected again', async () => {
       await update();
       await update(['add s2']);
       expect(haproxy.reloads).toBe(2);
     });
   });
 
-  it('reloads for a refused change as soon as HAProxy answers', async () => {
+  it('reloads for a rejected change as soon as HAProxy responds', async () => {
     haproxy.isDown = true;
     await update(['add s2']);
     haproxy.isDown = false;
@@ -339,7 +339,7 @@ describe('while HAProxy runs', () => {
     expect(haproxy.reloads).toBe(1);
   });
 
-  it('reloads once when the template changes and a change is refused', async () => {
+  it('reloads once when the template changes and a change is rejected', async () => {
     wanted = template('second');
     await update(['add s2']);
     await update(['add s2']);
@@ -440,7 +440,7 @@ frontend tcp-{{port}}
     expect(updater.file.reloads.count).toBe(count);
   });
 
-  it('a port in use is refused without a reload', async () => {
+  it('a port in use is rejected without a reload', async () => {
     takenPort = 7;
     needed = new Set(['web', '*:7']);
     await update();
@@ -448,7 +448,7 @@ frontend tcp-{{port}}
     expect(haproxy.reloads).toBe(0);
   });
 
-  it('one that the check refuses is never written to the file', async () => {
+  it('one that the check rejects is never written to the file', async () => {
     refuses = (text) => (/^backend bad$/m.test(text) ? 'no such thing' : undefined);
     needed = new Set(['web', 'bad']);
     await update();
@@ -457,7 +457,7 @@ frontend tcp-{{port}}
     expect(await onDisk()).not.toContain('backend bad');
   });
 
-  it('a refused one is tried again on request, or when it is needed again', async () => {
+  it('a rejected one is tried again on request, or when it is needed again', async () => {
     failing('*:7');
     needed = new Set(['web', '*:7']);
     await update();
@@ -475,7 +475,7 @@ frontend tcp-{{port}}
     expect(refused()).toEqual({});
   });
 
-  it('one that the template lacks is refused without a reload', async () => {
+  it('one that the template lacks is rejected without a reload', async () => {
     wanted = template('second');
     await update();
     const { count } = updater.file.reloads;

@@ -40,7 +40,7 @@ it('returns the requests in flight when the time is over', async () => {
   expect(await watch.untilIdle('s1', over.signal)).toBe(2);
 });
 
-it('does not count HAProxy as idle while it does not answer', async () => {
+it('does not count HAProxy as idle while it does not respond', async () => {
   const haproxy = new InMemoryHaproxy();
   haproxy.isDown = true;
   const over = new AbortController();

@@ -28,7 +28,7 @@ async function listen(onConnection: (socket: Socket) => void): Promise<string> {
   return path;
 }
 
-it('sends one command and returns the whole answer', async () => {
+it('sends one command and returns the whole response', async () => {
   const path = await listen((socket) => {
     const asked: Buffer[] = [];
     socket.on('data', (chunk) => asked.push(chunk));
@@ -40,12 +40,12 @@ it('sends one command and returns the whole answer', async () => {
   expect(await askMaster(path, 'show proc', 60_000)).toBe('asked: show proc\nand more');
 });
 
-it('accepts an empty line as an answer', async () => {
+it('accepts an empty line as a response', async () => {
   const path = await listen((socket) => socket.once('data', () => socket.end('\n')));
   expect(await askMaster(path, 'enable health', 60_000)).toBe('');
 });
 
-it('fails where the connection is closed without an answer', async () => {
+it('fails if the connection closes without a response', async () => {
   const path = await listen((socket) => socket.once('data', () => socket.end()));
   await expect(askMaster(path, 'enable health', 60_000)).rejects.toThrow('without a response');
 });

@@ -87,7 +87,7 @@ describe('show stat', () => {
       ]),
     );
   });
-  it('is refused in another format', () => {
+  it('is rejected in another format', () => {
     expect(() => parseServerLoads('Unknown command')).toThrow(
       expect.objectContaining({ code: 'HAPROXY_GARBLED' }),
     );
@@ -142,7 +142,7 @@ describe('show map', () => {
   it('is undefined where HAProxy has no such map', () => {
     expect(parseRouteMap('Unknown map identifier. Please use #<id> or <file>.')).toBeUndefined();
   });
-  it('is refused in another format', () => {
+  it('is rejected in another format', () => {
     expect(() => parseRouteMap('Permission denied')).toThrow(
       expect.objectContaining({ code: 'HAPROXY_GARBLED' }),
     );
@@ -153,7 +153,7 @@ describe('prepare map', () => {
   it('is read', () => {
     expect(parseNewVersion('New version created: 12')).toBe('12');
   });
-  it('is refused in another format', () => {
+  it('is rejected in another format', () => {
     expect(() => parseNewVersion('no')).toThrow(expect.objectContaining({ code: 'HAPROXY_GARBLED' }));
   });
 });
@@ -180,7 +180,7 @@ describe('show proc', () => {
   });
 });
 
-describe('why HAProxy refuses a configuration', () => {
+describe('why HAProxy rejects a configuration', () => {
   it('is found among what it prints', () => {
     const text = `[NOTICE]   (255) : haproxy version is 3.0.11-1+deb13u5
 [WARNING]  (255) : config : parsing [/run/h.cfg:37] : something else.

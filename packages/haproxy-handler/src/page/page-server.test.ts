@@ -33,7 +33,7 @@ it('has the page, what it shows, and metrics', async () => {
   expect(await get('/metrics/rollcall')).toContain('up 1');
 });
 
-it('answers 404 to anything else, whatever it is', async () => {
+it('responds with 404 to any other request', async () => {
   for (const target of [
     '/rollcall/../../etc/passwd',
     'http://a:99999/rollcall',

@@ -219,7 +219,7 @@ describe('drift', () => {
 });
 
 describe('after a failure', () => {
-  it('a step that was refused is tried again', async () => {
+  it('a step that was rejected is tried again', async () => {
     view = viewOf(backend('s1'), backend('s2'));
     haproxy.nextFailure = new BalancerError('STEP_REFUSED', 'no');
     expect((await reconciler.reconcile()).problem).toContain('no');
@@ -228,7 +228,7 @@ describe('after a failure', () => {
     expect(modes()).toEqual(['s1 ready', 's2 ready']);
   });
 
-  it('a refused step does not stop the others', async () => {
+  it('a rejected step does not stop the others', async () => {
     view = viewOf(backend('s1'), backend('s2'));
     await reconciler.reconcile();
     haproxy.refuses = (step) => step.do === 'add';
@@ -244,7 +244,7 @@ describe('after a failure', () => {
     expect(eventNames()).toEqual(['s1 draining', 's3 ready', 's3 applied']);
   });
 
-  it('no further step is tried while HAProxy does not answer', async () => {
+  it('no further step is tried while HAProxy does not respond', async () => {
     view = viewOf(backend('s1'), backend('s2'));
     haproxy.nextFailure = new BalancerError('HAPROXY_UNREACHABLE', 'away');
     await reconciler.reconcile();
@@ -252,7 +252,7 @@ describe('after a failure', () => {
     expect(eventNames()).toEqual(['s1 ready', 's2 ready']);
   });
 
-  it('a node that restarted while HAProxy did not answer is up afterwards', async () => {
+  it('a node that restarted while HAProxy did not respond is up afterwards', async () => {
     view = viewOf(backend('s1'), backend('s2'));
     await reconciler.reconcile();
     haproxy.change('s1', { up: false });
@@ -264,7 +264,7 @@ describe('after a failure', () => {
     expect([...haproxy.servers.values()].map(({ up }) => up)).toEqual([true, true]);
   });
 
-  it('the registered servers are updated while HAProxy does not answer', async () => {
+  it('the registered servers are updated while HAProxy does not respond', async () => {
     haproxy.isDown = true;
     view = viewOf(backend('s1'));
     const { registered: servers, problem } = await reconciler.reconcile();
@@ -419,7 +419,7 @@ describe('a service without nodes', () => {
     await reconciler.reconcile();
   });
 
-  it('keeps its routes, so that no other service answers them', async () => {
+  it('keeps its routes, so that no other service receives their requests', async () => {
     expect(routes()).toEqual({ '/': 'web', 'shop.example.com/': 'shop' });
     const { away } = reconciler.state;
     expect(away).toMatchObject([{ service: 'shop' }]);
@@ -429,7 +429,7 @@ describe('a service without nodes', () => {
     expect(routes()).toEqual({ '/': 'web', 'shop.example.com/': 'shop' });
   });
 
-  it('loses them to one that has nodes and asks for them', async () => {
+  it('loses them to one that has nodes and requests them', async () => {
     view = viewOf(backend('s1'), backend('s3', { ...shop, service: 'late' }));
     await reconciler.reconcile();
     expect(routes()).toEqual({ '/': 'web', 'shop.example.com/': 'late' });

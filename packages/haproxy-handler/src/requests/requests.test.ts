@@ -33,7 +33,7 @@ it('a line is read in both of its forms, whatever the path has', () => {
   expect(parseRequestLine('{"client": "10.0.')).toBeUndefined();
 });
 
-it('a histogram tells the share of values', () => {
+it('a histogram reports the distribution of values', () => {
   const histogram = new Histogram([1, 2, 4]);
   expect(histogram.quantile(0.5)).toBeUndefined();
   for (const value of [0.5, 1.5, 1.5, 9]) histogram.add(value);

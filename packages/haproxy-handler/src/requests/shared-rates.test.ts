@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { highestOf, parseRates, sumOf } from './shared-rates.ts';
 
-it('reads the clients that ask often', () => {
+it('reads the clients with high request rates', () => {
   const text = `# table: rollcall:rates, type: string, size:102400, used:2
 0x7f2c50022a08: key=shop|10.0.0.1 use=0 exp=9990 shard=0 http_req_rate(10000)=55
 0x7f2c50022a98: key=shop|fd00::1 use=1 exp=9990 shard=0 http_req_rate(10000)=7

@@ -5,7 +5,7 @@ import { registered, upFrom } from '../examples.ts';
 import { backendFor, type RegisteredServer } from '../server.ts';
 import { type RoutingInput, routingOf } from './routing.ts';
 
-/** A node of a service that asks for routes, each as `ROUTE SINCE`. */
+/** Creates a node of a service that requests routes, each written as `ROUTE SINCE`. */
 function node(
   name: string,
   service: string,
@@ -34,7 +34,7 @@ const routing = (servers: readonly RegisteredServer[], more: Partial<RoutingInpu
 const s1Is = (up: boolean) => upFrom({ 'web/s1': up });
 const routesOf = (...input: Parameters<typeof routing>) => Object.fromEntries(routing(...input).routeMap);
 
-it('each service gets what it asks for, by host, path and port', () => {
+it('each service gets what it requests, by host, path and port', () => {
   const servers = [
     node('s1', 'web', ['/ 0']),
     node('s2', 'shop', ['shop.example.com 5', '/shop 5', 'api.example.com/v1 5']),
@@ -56,11 +56,11 @@ it('each service gets what it asks for, by host, path and port', () => {
   expect(refused).toEqual([]);
 });
 
-describe('when two services ask for the same route', () => {
+describe('when two services request the same route', () => {
   const older = node('s1', 'web', ['/ 3', '/a 3']);
   const younger = node('s2', 'shop', ['/ 4', '/b 4']);
 
-  it('the one that asked first gets it, and the other one the rest of its routes', () => {
+  it('the earlier service gets it, and the other keeps its remaining routes', () => {
     const { routeMap, refused } = routing([younger, older]);
     expect(Object.fromEntries(routeMap)).toEqual({ '/': 'web', '/a/': 'web', '/b/': 'shop' });
     expect(refused).toEqual([
@@ -73,7 +73,7 @@ describe('when two services ask for the same route', () => {
       },
     ]);
   });
-  it('the first by name gets it when both asked at the same time', () => {
+  it('the first by name gets it if both requested it at the same time', () => {
     const { routeMap, refused } = routing([older, node('s2', 'shop', ['/ 3'])]);
     expect(routeMap.get('/')).toBe('shop');
     expect(refused).toMatchObject([{ reason: 'belongs to shop, which requested it at the same time' }]);
@@ -84,7 +84,7 @@ describe('when two services ask for the same route', () => {
   it.each<[string, Partial<RegisteredServer>, Partial<RoutingInput>]>([
     ['is drained', { mode: 'maint' }, {}],
     ['has failed, and HAProxy does not reach it', { failedSince: 1 }, { isUp: s1Is(false) }],
-  ])('one whose last node %s loses it, without a refusal', (_, more, input) => {
+  ])('one whose last node %s loses it, without a rejection', (_, more, input) => {
     const { routeMap, refused } = routing([{ ...older, ...more }, younger], input);
     expect(Object.fromEntries(routeMap)).toEqual({ '/': 'shop', '/a/': 'web', '/b/': 'shop' });
     expect(refused).toEqual([]);
@@ -171,7 +171,7 @@ describe('for any routes of the nodes', () => {
     .uniqueArray(anyNode, { selector: ({ name }) => name })
     .map((all) => all.map(({ name, ...more }) => registered(name, { ...more, backend: more.service })));
 
-  it('each route has one service that asks for it, and the order of the nodes does not matter', () => {
+  it('each route has one service that requests it, and the order of the nodes does not matter', () => {
     fc.assert(
       fc.property(nodes, (servers) => {
         const { routeMap, granted } = routing(servers);

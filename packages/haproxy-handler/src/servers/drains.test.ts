@@ -17,11 +17,11 @@ it('stays in force until the view has the new tags', () => {
 it.each([
   ['say draining', backend('s1', { state: 'draining' })],
   ['belong to a node that leaves', backend('s1', { status: 'leaving' })],
-])('ends when the tags %s, which then decide', (_, member) => {
+])('is cleared when the tags %s, which then take precedence', (_, member) => {
   expect(isInForce(member)).toBe(false);
 });
 
-it('ends after a while when the tags do not confirm it', () => {
+it('expires if the tags do not confirm it', () => {
   expect(isInForce(backend('s1'), UNCONFIRMED_MS - 1)).toBe(true);
   expect(isInForce(backend('s1'), UNCONFIRMED_MS)).toBe(false);
 });

@@ -38,7 +38,7 @@ async function listening(port = 0, greeting = '') {
   ends.push(close);
   return {
     port: (server.address() as AddressInfo).port,
-    /** Ends it like a killed process: its connections end, and its port is free. */
+    /** Simulates a killed process: its connections close, and its port is free. */
     end: () => once(close(), 'close'),
     untilMet: (times: number) =>
       vi.waitFor(() => expect(sockets.size).toBeGreaterThanOrEqual(times), patience),
@@ -104,7 +104,7 @@ test('an app that does not accept connections from here is waited for', async ()
   await hasSeen(seen, 'unreachable', 'reachable');
 });
 
-test('a node that ended is unreachable at once, also when another takes its address and port', async () => {
+test('a node that exited is unreachable at once, even if another takes its address and port', async () => {
   const [app, s1s] = await Promise.all([listening(), nodeAt()]);
   const { seen, unproven } = connect({ ...s1, port: app.port, identityPort: s1s.port });
   await hasSeen(seen, 'reachable');

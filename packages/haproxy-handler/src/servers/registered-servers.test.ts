@@ -90,7 +90,7 @@ describe('a server leaves the rotation, or is removed, when its node is', () => 
     it('in rotation, unlike draining ones', () => {
       expect(modes(register({ previous, view: unready }))).toEqual(['s1 ready', 's2 maint']);
     });
-    it('but not when they asked to be drained', () => {
+    it('but not if they requested a drain', () => {
       const drains = new Map([['s1', { boot: 'b1', at: NOW }]]);
       expect(modes(register({ previous, view: unready, drains }))).toEqual(['s1 maint', 's2 maint']);
     });
@@ -118,9 +118,9 @@ describe('a server leaves the rotation, or is removed, when its node is', () => 
   });
 });
 
-describe('a drain that was asked for by query', () => {
+describe('a drain that was requested by query', () => {
   const drains = new Map([['s1', { boot: 'b1', at: NOW }]]);
-  it('is not undone by a view that still has the state ready', () => {
+  it('is not cancelled by a view that still has the state ready', () => {
     const previous = [registered('s1'), registered('s2')];
     const view = viewOf(backend('s1'), backend('s2'));
     expect(modes(register({ previous, view, drains }))).toEqual(['s1 maint', 's2 ready']);
@@ -173,7 +173,7 @@ describe('a failed node', () => {
     const next = register({ previous: later, view, isUp: down('s1', 's2', 's3') });
     expect(names(next)).toEqual(['s1', 's2', 's3']);
   });
-  it('stays for the grace period while HAProxy does not answer', () => {
+  it('stays for the grace period while HAProxy does not respond', () => {
     expect(names(register({ previous, view, isUp: () => undefined }))).toContain('s1');
   });
   it('returns at once', () => {
@@ -212,7 +212,7 @@ describe('when more than half fail at once', () => {
   });
 });
 
-describe('refused, while the others are served, are', () => {
+describe('rejects, without affecting the others,', () => {
   it("nodes with another node's address and port: the one that serves there keeps them", () => {
     const previous = [registered('s2', { address: '10.0.0.7', since: 5 })];
     const view = viewOf(backend('s1', { address: '10.0.0.7' }), backend('s2', { address: '10.0.0.7' }));
@@ -230,7 +230,7 @@ describe('refused, while the others are served, are', () => {
     expect(names(next)).toEqual(['s2']);
     expect(next.refused[0]?.reason).toContain("the balancer's own ports");
   });
-  it('members whose tags are refused', () => {
+  it('members whose tags are rejected', () => {
     const view = viewOf({ name: 's1', address: '10.0.0.1', status: 'alive', refused: 'tag port: no' });
     expect(register({ view }).refused).toEqual([{ name: 's1', reason: 'tag port: no' }]);
   });
@@ -343,7 +343,7 @@ describe('for any changes of the members', () => {
       }),
     );
   });
-  it('a node that is alive, ready and not refused is in rotation', () => {
+  it('a node that is alive, ready and not rejected is in rotation', () => {
     fc.assert(
       fc.property(view, view, checks, (first, second, found) => {
         const next = register({ previous: register({ view: first }).servers, view: second, isUp: found });

@@ -56,7 +56,7 @@ describe('the stacks of a profile', () => {
 describe('where the time goes', () => {
   it.each([
     ['@rollcall/membership', stack(`read@${OURS}/membership/dist/index.js`)],
-    // What Node does for a package is the package's.
+    // Time that Node.js spends on behalf of a package counts towards that package.
     [
       '@rollcall/handler',
       stack('open@', 'readFileSync@node:fs', `read@${OURS}/handler/dist/run.js`, `load@${LOADER}`),

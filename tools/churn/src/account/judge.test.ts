@@ -35,7 +35,7 @@ describe('judge', () => {
     expect(excused(repeated, { ...kill, what: 'reload' })).toBe(false);
   });
 
-  it('does not excuse what was sent after the kill, or had ended before it', () => {
+  it('does not excuse a request that was sent after the kill, or completed before it', () => {
     const post: RequestRecord = { ...lost, kind: 'post' };
     expect(excused({ ...post, sentAt: 1_061 }, kill)).toBe(false);
     expect(excused({ ...post, endedAt: 1_049 }, kill)).toBe(false);

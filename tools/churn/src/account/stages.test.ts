@@ -31,7 +31,7 @@ const stagesWith = (given: Partial<JoinLogs>, seen = first) => {
   };
 };
 
-it('follows a node to the balancer that has it first, to the last, and to its first answer', () => {
+it('tracks a node to its first balancer, its last balancer and its first response', () => {
   expect(stagesWith({})).toMatchObject({
     untilReady: [100, 300, 100],
     shares: [0.2, 0.6, 0.2],
@@ -45,7 +45,7 @@ it('takes the reading that showed it ready, not one before', () => {
   expect(stagesWith({ balancerLogs: [later] }, { ...first, firstEnd: 1_700 }).sinceReady[2]).toBe(60);
 });
 
-it('counts an answer to what had waited in HAProxy from when that had the server', () => {
+it('times the response to a queued request from when HAProxy had the server', () => {
   expect(stagesWith({}, { ...first, firstSent: 1_200 }).sinceReady.slice(-2)).toEqual([0, 40]);
 });
 

@@ -53,7 +53,7 @@ it('counts what is excused for the kill that excuses it, and not for what went o
   expect(killed).toMatchObject({ what: 'kill', lostIdempotent: 1, lostOther: 1 });
 });
 
-it('finds what went on beside the slowest joins', () => {
+it('finds the events that coincided with the slowest joins', () => {
   const join: Window = { ...stop, what: 'join', node: 's4', readyAt: 20_500 };
   const beside: Window = { ...kill, from: 21_000, until: 30_000 };
   const answers = [record(0, { node: 's4', endedAt: 21_400 })];

@@ -14,7 +14,7 @@ const answer = (node: string, sentAt: number, endedAt: number): RequestRecord =>
 const join: Window = { what: 'join', node: 's3', from: 1_000, struckBy: 2_000, until: 2_000, readyAt: 1_450 };
 const stop: Window = { what: 'stop', node: 's3', from: 5_000, struckBy: 6_000, until: 8_000 };
 
-it('measures from run and from ready to the first answer, and from stop to the last request and to the end', () => {
+it('measures from run and ready to the first response, and from stop to the last request and the exit', () => {
   const records = [answer('s3', 1_520, 1_560), answer('s3', 1_500, 1_550), answer('s3', 5_100, 5_900)];
   expect(timingsOf([...records, answer('s4', 1, 2)], [join, stop])).toEqual({
     runToFirstAnswer: [550],

@@ -59,7 +59,7 @@ describe('clients', () => {
       },
       'ECONNRESET after 10 bytes of the response',
     ],
-  ])('take %s for lost, and say why', async (_, kind, listener, why) => {
+  ])('count %s as lost, and report why', async (_, kind, listener, why) => {
     const { records } = await send(kind, 1, listener);
     expect(records[0]).toMatchObject({ outcome: 'lost', why: expect.stringContaining(why) });
   });
@@ -113,7 +113,7 @@ describe('clients', () => {
   });
 });
 
-it('sends on schedule while an answer fails to come, and accounts for every request', async () => {
+it('sends on schedule while a response is outstanding, and accounts for every request', async () => {
   let received = 0;
   let answerFirst = () => {};
   const url = await serve((request, response) => {

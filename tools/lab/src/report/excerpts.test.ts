@@ -12,7 +12,7 @@ it('takes a block up to the next empty line, or to the end', () => {
   expect(blockOf('backend b\n  server s1', 'backend')).toBe('backend b\n  server s1');
 });
 
-it('refuses a block that is not there, so that no excerpt is empty unseen', () => {
+it('rejects a missing block, so that no excerpt is silently empty', () => {
   expect(() => blockOf(text, 'listen')).toThrow('no line starts with "listen"');
 });
 

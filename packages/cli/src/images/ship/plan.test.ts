@@ -11,7 +11,7 @@ it.each([
   expect(countSharedLayers(['a', 'b', 'c'], present)).toBe(expected);
 });
 
-it('ends a part after each large layer, and sends small layers together', () => {
+it('starts a new part after each large layer, and sends small layers together', () => {
   expect(planParts([80e6, 1e3, 2e3, 130e6, 1e3, 1e3], 0).map(({ end }) => end)).toEqual([1, 4, 6]);
 });
 

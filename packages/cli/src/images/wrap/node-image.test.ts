@@ -43,7 +43,7 @@ function engineWith(images: Record<string, ImageConfig>) {
       return tag;
     },
   };
-  /** As `FROM parent` with one more step. */
+  /** This is equivalent to `FROM parent` with one more step. */
   const derive = (name: string, parent: string) => {
     const { config = {}, history = [] } = find(parent) ?? {};
     put(name, { id: `own ${name}`, config, history: ['ENV A=1', ...history] });
@@ -101,7 +101,7 @@ it.each<[string, ImageConfig, string]>([
   expect(built).toEqual([]);
 });
 
-it('nodes of an image with a runtime are made from it as it is, others from one that is made, which is told once', async () => {
+it('uses an image with a runtime unchanged, and wraps any other, which it reports once', async () => {
   const { engine } = engineWith({ 'rollcall/webapp': {}, quiet: { Cmd: ['x'] } });
   const host = { progress: recordedProgress() };
   expect(await nodeImage(engine, { image: 'rollcall/webapp', env: {} }, host)).toBe('rollcall/webapp');

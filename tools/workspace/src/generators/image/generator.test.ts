@@ -74,7 +74,7 @@ test.each([
   [{ name: 'shop', role: 'My Shop' }, 'role: "My Shop" is not allowed'],
   [{ name: 'shop', port: 70_000 }, 'port: 70000 is not allowed; it must be a whole number from 1 to 65535'],
   [{ name: 'shop', protocol: 'udp' as 'tcp' }, 'protocol: "udp" is not allowed; it must be http or tcp'],
-])('refuses %j with the reason, and writes nothing', async (given, reason) => {
+])('rejects %j with the reason, and writes nothing', async (given, reason) => {
   const tree = emptyWorkspace();
   tree.write('images/there/Dockerfile', 'FROM scratch');
   const before = tree.listChanges().length;
