@@ -100,6 +100,8 @@ describe('a handler that has not ended with the time of its drain', () => {
   it('is killed when their time is over, too', async () => {
     const slow = await startSlowToEnd('5');
     expect(await slow.stop({ timeoutSeconds: 900 })).toBe(70);
-    expect(await slow.logs()).toContain('handler: not down within 5050 ms of overtime, killed\n');
+    expect(await slow.logs()).toContain(
+      'handler: did not exit within 5050 ms of its stop timeout; killing it\n',
+    );
   });
 });

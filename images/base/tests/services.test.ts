@@ -123,7 +123,7 @@ describe('a service that does not stop', () => {
     await startReport(container, 'configured');
     expect(await container.stop()).toBe(70);
     expect(await container.logs()).toContain(
-      'stubborn: not down within 400 ms of being asked to stop, killed\n',
+      'stubborn: did not exit within 400 ms of the stop signal; killing it\n',
     );
     expect(stoppedAt(await container.logs(), 'configured')).not.toBeNaN();
   });

@@ -111,7 +111,7 @@ describe('`rollcall wrap`', () => {
     const { node } = await images('stubborn', 'ENTRYPOINT ["env", "--ignore-signal=TERM"]', `CMD ${SERVER}`);
     const container = await startNode(node, { env: { ...AMPLE_TIME, ROLLCALL_STOP_SECONDS: '1' } });
     expect(await container.stop()).toBe(70);
-    expect(await container.logs()).toMatch(/"msg":"drained".*app: not down within 1050 ms/s);
+    expect(await container.logs()).toMatch(/"msg":"drained".*app: did not exit within 1050 ms/s);
   });
 
   it('names the option for an image that exposes no port', async () => {

@@ -27,12 +27,12 @@ ${limitLines(stopStep(service).limit)}
 ${waits ? NEVER_START : ''}foreground { if -n { eltest -e down } s6-svc -D . }
 ${EXIT_IF_DOWN}`;
   if (stop?.overtimeMs === undefined)
-    return { 'data/stop': `${asking}${killLines(name, 'being asked to stop')}` };
+    return { 'data/stop': `${asking}${killLines(name, 'the stop signal')}` };
   const overtime = `${SCRIPT}
-# Waits for the service ${name} after its limit.
+# Waits for the service ${name} after its stop timeout.
 ifelse -n { s6-svok . } { exit 0 }
 ${EXIT_IF_STARTED}${limitLines(stop.overtimeMs)}
-${EXIT_IF_DOWN}${EXIT_IF_STARTED}${killLines(name, 'overtime')}`;
+${EXIT_IF_DOWN}${EXIT_IF_STARTED}${killLines(name, 'its stop timeout')}`;
   return { 'data/stop': `${asking}exit 0\n`, 'data/overtime': overtime };
 }
 
@@ -44,7 +44,7 @@ const EXIT_IF_STARTED = `ifelse -n { eltest -e down } { exit 0 }
 `;
 
 function killLines(name: string, since: string): string {
-  return `foreground { fdmove -c 1 2 echo "${name}: not down within \${limit} ms of ${since}, killed" }
+  return `foreground { fdmove -c 1 2 echo "${name}: did not exit within \${limit} ms of ${since}; killing it" }
 foreground { s6-svc -K . }
 foreground { s6-svwait -D -t 1000 . }
 exit 1
