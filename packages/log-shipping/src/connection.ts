@@ -2,13 +2,13 @@ import { connect, type Socket } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Collector } from './settings.ts';
 
-const CONNECT_LIMIT_MS = 3000;
-/** After this time without a read, the connection is closed. */
-const IDLE_LIMIT_MS = 30_000;
+const CONNECT_TIMEOUT_MS = 3000;
+/** The connection is closed after this long without activity, such as when the collector stops reading. */
+const IDLE_TIMEOUT_MS = 30_000;
 
 /**
- * One connection to the collector. Syslog has no answers, so lines count as delivered when the collector has read the
- * connection to its end and closes it.
+ * One connection to the collector. Syslog has no acknowledgments, so lines count as delivered when the
+ * collector has read to the end of the stream and closed the connection.
  */
 export class Connection {
   readonly #socket: Socket;
@@ -17,7 +17,7 @@ export class Connection {
   #ending = false;
 
   static async open(collector: Collector): Promise<Connection> {
-    const socket = connect({ ...collector, timeout: CONNECT_LIMIT_MS });
+    const socket = connect({ ...collector, timeout: CONNECT_TIMEOUT_MS });
     await new Promise<void>((resolve, reject) => {
       socket.once('connect', resolve);
       socket.once('error', reject);
@@ -28,7 +28,7 @@ export class Connection {
 
   private constructor(socket: Socket) {
     this.#socket = socket;
-    socket.setTimeout(IDLE_LIMIT_MS, () => socket.destroy(new Error('it is not reading')));
+    socket.setTimeout(IDLE_TIMEOUT_MS, () => socket.destroy(new Error('it is not reading')));
     socket.resume();
     let closed = () => {};
     this.#closed = new Promise((resolve) => {
@@ -44,13 +44,13 @@ export class Connection {
     this.#broken.catch(() => {});
   }
 
-  /** Resolves when the socket takes more. */
+  /** Resolves when the bytes have been handed to the kernel. */
   async send(bytes: Buffer): Promise<void> {
     const sent = new Promise<void>((resolve) => this.#socket.write(bytes, () => resolve()));
     await Promise.race([sent, this.#broken]);
   }
 
-  /** Ends the connection; resolves when the collector has read all. */
+  /** Half-closes the connection. Resolves when the collector has read everything and closed its side. */
   async finish(): Promise<void> {
     this.#ending = true;
     this.#socket.end();

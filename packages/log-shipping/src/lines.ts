@@ -2,8 +2,8 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 
 /**
- * Lines are kept in segments: files that are named by the number of their first line, so that a gap before the next
- * file shows how many lines are missing. A line is kept as a record: `TIME SERVICE TEXT`.
+ * Lines are stored in segment files, each named after the number of its first line, so a gap between files
+ * shows how many lines are missing. Each line is stored as a record: `TIME SERVICE TEXT`.
  */
 export interface Segment {
   readonly first: number;
@@ -11,11 +11,11 @@ export interface Segment {
 }
 
 export interface LogLine {
-  /** When it came, ms since the epoch. */
+  /** When the line was received, in ms since the epoch. */
   readonly at: number;
   readonly service: string;
   readonly text: Buffer;
-  /** The name of the service is not before it: what begins with that is the service's own text. */
+  /** The line has no service name prefix, so text that looks like one must not be stripped. */
   readonly isPlain?: boolean;
 }
 
@@ -34,12 +34,12 @@ export function segmentPath(directory: string, first: number): string {
   return join(directory, String(first).padStart(16, '0'));
 }
 
-/** This file exists once the writer has ended and every line is kept. */
+/** The writer creates this file at shutdown, after it has stored the last line. */
 export function endedMark(directory: string): string {
   return join(directory, 'ended');
 }
 
-/** The file with the number of the first line that the collector is not known to have. */
+/** The file that holds the number of the first line whose delivery is unconfirmed. */
 export function positionFile(directory: string): string {
   return join(directory, 'position');
 }

@@ -1,4 +1,4 @@
-/** The two services: `main.js write SETTINGS` and `main.js ship SETTINGS`. */
+/** The entry point of both s6 services: `main.js write SETTINGS` and `main.js ship SETTINGS`. */
 import { readSettings } from './settings.ts';
 import { Shipper } from './shipper.ts';
 import { Writer } from './writer.ts';

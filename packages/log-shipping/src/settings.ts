@@ -12,15 +12,17 @@ export interface ShippingSettings {
   readonly framing?: Framing;
   /** The node's name: the host name in each message. */
   readonly node: string;
-  /** Where lines are kept until the collector has them. */
+  /** The spool directory, which buffers lines until they are delivered. */
   readonly folder: string;
-  /** How much they may take there. */
+  /** The maximum size of the spool. */
   readonly limitBytes: number;
-  /** The named pipes that the services' loggers write to, by the names of the services. */
+  /** The named pipes that the services' loggers write to, keyed by service name. */
   readonly pipes: Readonly<Record<string, string>>;
-  /** Those whose lines have the container's stdout for themselves: all others go to stderr. Default: none. */
+  /** The services that the container's stdout is reserved for. If there are any, all others log to stderr. */
   readonly apps?: readonly string[];
-  /** A file that is made when the container begins to stop, and how long that may take from then on. */
+  /**
+   * `mark` is a file created when the container begins to stop. `budgetMs` is the time allowed after that.
+   */
   readonly stop: { readonly mark: string; readonly budgetMs: number };
 }
 
@@ -28,7 +30,6 @@ export function writeSettings(file: string, settings: ShippingSettings): void {
   writeFileSync(file, `${JSON.stringify(settings)}\n`);
 }
 
-/** Reads what `writeSettings` wrote. */
 export function readSettings(file: string): ShippingSettings {
   return JSON.parse(readFileSync(file, 'utf8'));
 }

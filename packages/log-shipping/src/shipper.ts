@@ -6,32 +6,32 @@ import type { ShippingSettings } from './settings.ts';
 import { type Batch, SpoolReader } from './spool-reader.ts';
 import { syslogFrames } from './syslog-message.ts';
 
-/** The spool is polled: a host allows only few inotify watches for all its containers together. */
+/** The spool is polled because all containers on a host share a small number of inotify instances. */
 const POLL_INTERVAL_MS = 200;
 
-/** The limits of one connection: when it breaks, all of it is sent again. */
+/** Each connection is limited in size and duration, because all of its lines are resent if it breaks. */
 const CONNECTION_BYTES = 1_000_000;
 const CONNECTION_MS = 5000;
 
 const MIN_RETRY_MS = 200;
 const MAX_RETRY_MS = 5000;
 
-/** For a stop of the shipper alone. */
+/** The stop timeout when only the shipper is stopping, not the container. */
 const STOP_ALONE_MS = 2000;
 
-/** The maximum at a stop, also for a container with a long drain. */
+/** Caps the stop timeout, even for a container with a long drain timeout. */
 const MAX_STOP_MS = 50_000;
 
-/** Sends the lines of the spool to the collector, and again until they have arrived. */
+/** Sends spooled lines to the collector, retrying until they are delivered. */
 export class Shipper {
   readonly #settings: ShippingSettings;
   readonly #log: (line: string) => void;
   readonly #reader: SpoolReader;
-  /** For log lines. */
+  /** The collector's description in log messages. */
   readonly #collector: string;
   readonly #stop = new AbortController();
   #away = false;
-  /** The number of the line before which a loss was logged last: lines may be read again. */
+  /** The line number of the last reported gap. It prevents a duplicate report when lines are reread. */
   #lossLoggedAt = 0;
 
   constructor(settings: ShippingSettings, log: (line: string) => void) {
@@ -42,7 +42,9 @@ export class Shipper {
     this.#collector = `the collector ${host}:${port}`;
   }
 
-  /** Resolves after `stop()`, when all is sent, or at the first attempt that fails. */
+  /**
+   * Resolves after `stop()` once the writer has finished and either all lines are sent or an attempt fails.
+   */
   async run(): Promise<void> {
     let retryMs = MIN_RETRY_MS;
     while (!this.#isDone()) {
@@ -64,7 +66,11 @@ export class Shipper {
     }
   }
 
-  /** Sends the remaining lines and those that the writer still adds. @returns the time for that, in ms */
+  /**
+   * Starts flushing the remaining lines, including those that the writer still adds.
+   *
+   * @returns the time available for the flush, in ms
+   */
   stop(): number {
     this.#stop.abort();
     const { mark, budgetMs } = this.#settings.stop;
@@ -81,7 +87,7 @@ export class Shipper {
     return this.#reader.waiting();
   }
 
-  /** Sends lines over one connection, beginning with these. */
+  /** Sends batches over one connection, starting with `first`. */
   async #ship(first: Batch): Promise<void> {
     const connection = await Connection.open(this.#settings.collector);
     try {
@@ -123,7 +129,7 @@ export class Shipper {
     return this.#stop.signal.aborted;
   }
 
-  /** A stop ends a long pause. */
+  /** `stop()` interrupts the backoff and shortens later ones. */
   async #pauseUnlessStopped(ms: number): Promise<void> {
     if (this.#stopping) await pause(POLL_INTERVAL_MS);
     else await pause(ms, undefined, { signal: this.#stop.signal }).catch(() => {});

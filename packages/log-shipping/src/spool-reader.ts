@@ -5,18 +5,18 @@ const FIRST_READ_BYTES = 65_536;
 
 /** Consecutive lines of the spool. */
 export interface Batch {
-  /** The number of the first one. */
+  /** The line number of the first record. */
   readonly first: number;
   readonly records: readonly Buffer[];
   /** How many lines are missing before the first one. */
   readonly missing: number;
 }
 
-/** Reads the lines that the writer keeps, from the first one that the collector is not known to have. */
+/** Reads the spool, starting at the first line whose delivery is unconfirmed. */
 export class SpoolReader {
   readonly #directory: string;
   #confirmed: number;
-  /** The number after that of the last line that was read. */
+  /** The number of the next line to read. */
   #next: number;
   #open: (Segment & { readonly fd: number; offset: number }) | undefined;
   #buffer = Buffer.allocUnsafe(FIRST_READ_BYTES);
@@ -27,10 +27,10 @@ export class SpoolReader {
     this.#next = this.#confirmed;
   }
 
-  /** The next lines; undefined when there are none now. */
+  /** Returns the next batch, or undefined if no lines are available yet. */
   read(): Batch | undefined {
     for (;;) {
-      // Before the read: a segment that has a successor does not grow any more.
+      // Look for a successor before reading: once there is one, the open segment can no longer grow.
       const newer = this.#segments().find(({ first }) => first > (this.#open?.first ?? -1));
       if (this.#open) {
         const records = this.#readOpen(this.#open);
@@ -42,16 +42,20 @@ export class SpoolReader {
     }
   }
 
-  /** To be called when the collector has all lines that were read. */
+  /** Marks all lines read so far as delivered. */
   confirm(): void {
     if (this.#next === this.#confirmed) return;
     this.#confirmed = this.#next;
-    // Overwrites a text of the same length, which works on a full disk.
+    // Overwrite in place with the same length, which works even on a full disk.
     writePosition(this.#directory, this.#next, 'r+');
     this.#removeDelivered();
   }
 
-  /** Goes back to the first line that was not confirmed. @returns how many lines will be read again */
+  /**
+   * Rewinds to the first unconfirmed line.
+   *
+   * @returns the number of lines that will be reread
+   */
   rewind(): number {
     const again = this.#next - this.#confirmed;
     this.#close();
@@ -59,7 +63,7 @@ export class SpoolReader {
     return again;
   }
 
-  /** The number of lines that the collector is not known to have. */
+  /** Returns the number of lines whose delivery is unconfirmed. */
   waiting(): number {
     for (const { first, path } of this.#segments().reverse()) {
       const fd = openIfThere(path);
@@ -78,7 +82,7 @@ export class SpoolReader {
     return { first, records, missing };
   }
 
-  /** Removes the segments before the open one, when the collector has all lines that were read. */
+  /** Removes the segments before the open one. Call it only when all lines read so far are confirmed. */
   #removeDelivered(): void {
     for (const { first, path } of this.#segments()) {
       if (this.#open && first < this.#open.first) rmSync(path, { force: true });
@@ -91,7 +95,7 @@ export class SpoolReader {
     const segment = this.#segments().findLast(({ first }) => first <= this.#next) ?? newer;
     const chosen = segment.first < newer.first ? newer : segment;
     const fd = openIfThere(chosen.path);
-    // The writer has just removed it: another one is found next time.
+    // The writer has just removed the segment. The next call finds another.
     if (fd === undefined) return;
     this.#open = { ...chosen, fd, offset: 0 };
     if (chosen.first < this.#next) this.#skip(this.#open, this.#next - chosen.first);
@@ -102,14 +106,14 @@ export class SpoolReader {
     let at = 0;
     for (let skipped = 0; skipped < lines; skipped += 1) {
       const end = bytes.indexOf(NEWLINE, at);
-      // There are fewer lines than were sent before: the next segment shows the rest of the gap.
+      // The segment is shorter than the saved position. The next segment's name accounts for the gap.
       if (end === -1) break;
       at = end + 1;
     }
     open.offset = at;
   }
 
-  /** Whole lines only. */
+  /** Reads only complete lines. */
   #readOpen(open: { readonly fd: number; offset: number }): Buffer[] {
     const length = readSync(open.fd, this.#buffer, 0, this.#buffer.length, open.offset);
     const bytes = this.#buffer.subarray(0, length);
@@ -145,7 +149,7 @@ function positionIn(directory: string): number {
     const position = Number(readFileSync(positionFile(directory), 'utf8'));
     if (Number.isSafeInteger(position) && position >= 1) return position;
   } catch {
-    // The first start: the file is created now, while there is room.
+    // On the first start, create the file right away, while the disk still has space.
   }
   writePosition(directory, 1, 'w');
   return 1;
@@ -157,7 +161,7 @@ function writePosition(directory: string, position: number, flag: 'w' | 'r+'): v
     mkdirSync(directory, { recursive: true, mode: 0o700 });
     writeFileSync(positionFile(directory), String(position).padStart(16, '0'), { flag, mode: 0o600 });
   } catch {
-    // The writer logs it, as it writes to the same directory.
+    // The writer uses the same directory, so it logs the problem.
   }
 }
 

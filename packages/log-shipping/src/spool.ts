@@ -10,18 +10,21 @@ import {
 } from 'node:fs';
 import { countLines, endedMark, NEWLINE, segmentPath, segmentsIn } from './lines.ts';
 
-/** The limit is divided into this many segments. The oldest ones are removed for a new one. */
+/** The size limit is divided into this many segments. The oldest are removed to make room for a new one. */
 const SEGMENTS = 8;
 
-/** A disk that is nearly full takes some lines, and others not: that is one problem, until none has failed for this long. */
+/**
+ * Writes to a nearly full disk fail intermittently. That counts as one problem until none has failed for this
+ * long.
+ */
 const RECOVERED_MS = 60_000;
 
 /** The problems of a spool that are logged. */
 export type Problem = { readonly kind: 'full' } | { readonly kind: 'failed'; readonly error: Error };
 
 /**
- * Keeps lines on disk, up to a limit: then the oldest are removed. It never throws, and waits only for the disk. Lines
- * that cannot be written are counted, too, so that the gap shows how many are missing.
+ * Buffers lines on disk, and drops the oldest at the size limit. It never throws, and blocks only on disk
+ * I/O. Lines that cannot be written are still numbered, so the gap shows how many are missing.
  */
 export class Spool {
   readonly #directory: string;
@@ -33,7 +36,7 @@ export class Spool {
   #failedAt = 0;
   #problem: Problem['kind'] | undefined;
 
-  /** `onProblem` is called once until the problem is over. */
+  /** `onProblem` is called when a problem starts, and not again while it lasts. */
   constructor(directory: string, limitBytes: number, onProblem: (problem: Problem) => void) {
     this.#directory = directory;
     this.#limitBytes = limitBytes;
@@ -47,17 +50,18 @@ export class Spool {
     });
   }
 
-  /** @param records as `recordsOf` returns them */
+  /** @param records the output of `recordsOf` */
   append(records: Buffer): void {
     for (const part of partsOf(records, this.#segmentBytes)) {
       const isWritten = this.#attempt(() => this.#write(part));
       this.#next += countLines(part);
-      // Its name counts the lost lines. And the shipper, which makes room, removes only segments that have a successor.
+      // Start a new segment, whose name accounts for the lost lines. It also lets the shipper free space,
+      // because the shipper removes only segments that have a successor.
       if (!isWritten) this.#attempt(() => this.#openSegment());
     }
   }
 
-  /** To be called after the last line. */
+  /** Call this after the last line. */
   end(): void {
     this.#close();
     this.#attempt(() => closeSync(openSync(endedMark(this.#directory), 'w', 0o600)));
@@ -71,7 +75,7 @@ export class Spool {
     try {
       while (written < records.length) written += writeSync(fd, records, written);
     } catch (error) {
-      // A part of these lines would be taken for a whole.
+      // Discard the partial write, which would otherwise be mistaken for a complete one.
       ftruncateSync(fd, bytes);
       throw error;
     }
@@ -86,7 +90,7 @@ export class Spool {
       bytes: bytesOf(segment.path),
     }));
     let kept = segments.reduce((sum, { bytes }) => sum + bytes, 0);
-    // Room for the new segment, and for a removed one that the shipper may still have open.
+    // Reserve space for the new segment, and for a removed one that the shipper may still have open.
     const room = this.#limitBytes - 2 * this.#segmentBytes;
     const isFull = kept > room;
     for (const { path, bytes } of segments) {
@@ -96,14 +100,14 @@ export class Spool {
     }
     if (!isFull && this.#problem === 'full') this.#problem = undefined;
     this.#open = { fd: openSync(segmentPath(this.#directory, this.#next), 'w', 0o600), bytes: 0 };
-    // A full disk leaves an empty one at each attempt.
+    // On a full disk, each attempt leaves an empty segment behind.
     const last = segments.at(-1);
     if (last?.bytes === 0 && last.first < this.#next) rmSync(last.path, { force: true });
     if (isFull) this.#report({ kind: 'full' });
     return this.#open;
   }
 
-  /** @returns whether it worked */
+  /** @returns whether `work` succeeded */
   #attempt(work: () => void): boolean {
     try {
       work();
@@ -128,12 +132,12 @@ export class Spool {
   }
 }
 
-/** 0 for a segment that the shipper has just removed. */
+/** Returns 0 for a segment that the shipper has just removed. */
 function bytesOf(path: string): number {
   return statSync(path, { throwIfNoEntry: false })?.size ?? 0;
 }
 
-/** Splits lines into parts of at most so many bytes; a longer line is a part of its own. */
+/** Splits records at line boundaries into parts of at most `bytes`. A longer line becomes its own part. */
 function* partsOf(records: Buffer, bytes: number): Generator<Buffer, undefined> {
   for (let from = 0; from < records.length; ) {
     const fits = records.subarray(from, from + bytes).lastIndexOf(NEWLINE);

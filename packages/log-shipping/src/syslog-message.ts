@@ -1,9 +1,9 @@
 import { type LogLine, NEWLINE } from './lines.ts';
 
-/** local0: for a site's own programs. */
+/** The local0 facility, which is reserved for local use. */
 const FACILITY = 16;
 
-/** Severities of RFC 5424 by the usual names of log levels, and by pino's numbers. */
+/** Maps common log level names and pino's numeric levels to RFC 5424 severities. */
 const SEVERITIES: ReadonlyMap<string, number> = new Map(
   [
     [0, 'emerg', 'emergency', 'panic'],
@@ -17,31 +17,31 @@ const SEVERITIES: ReadonlyMap<string, number> = new Map(
   ].flatMap(([severity, ...words]) => words.map((word) => [String(word), Number(severity)])),
 );
 const INFORMATIONAL = 6;
-const BLANK = 0x20;
+const SPACE = 0x20;
 
-/** After it, `sequenceId` starts at 1 again. */
+/** `sequenceId` wraps around to 1 after this value. */
 const MAX_SEQUENCE_ID = 2_147_483_647;
 
 /**
- * How messages are separated in the stream (https://www.rfc-editor.org/rfc/rfc6587): by a length before each, or by a
- * newline after it. A collector that expects the other one drops every line, which only its own log shows.
+ * How messages are delimited (https://www.rfc-editor.org/rfc/rfc6587): by a length prefix or a trailing
+ * newline. A collector that expects the other framing drops every line, and reports that only in its own log.
  */
 export type Framing = 'octet-counting' | 'newline';
 
 /**
- * By default rsyslog takes messages of 8,096 bytes (measured), Fluentd and the OpenTelemetry collector of 8,192: they
- * cut longer ones, or drop them.
+ * By default, rsyslog accepts messages of up to 8,096 bytes (measured), and Fluentd and the OpenTelemetry
+ * Collector up to 8,192. They truncate or drop longer ones.
  */
 const MESSAGE_BYTES = 8000;
-/** For the MSGID of a part, such as `1/2`. */
+/** The space reserved for the MSGID of a part, such as `1/2`. */
 const PART_BYTES = 15;
 
 /**
- * A line as a message of RFC 5424 (https://www.rfc-editor.org/rfc/rfc5424) in its frame. `sequenceId` shows doubled and
- * missing lines. A line that is too long becomes several messages with one `sequenceId` and the MSGIDs `1/3`, `2/3`,
- * `3/3`.
+ * Formats a line as a framed RFC 5424 message (https://www.rfc-editor.org/rfc/rfc5424). `sequenceId` reveals
+ * duplicate and missing lines. A line that is too long is split into messages that share a `sequenceId` and
+ * have the MSGIDs `1/3`, `2/3`, `3/3`.
  *
- * @param number of the line, counted from 1 over all services of the node
+ * @param number the line number, counted from 1 across all services of the node
  */
 export function syslogFrames(line: LogLine, number: number, node: string, framing: Framing): Buffer {
   const priority = FACILITY * 8 + severityOf(line.text);
@@ -60,14 +60,14 @@ export function syslogFrames(line: LogLine, number: number, node: string, framin
 
 function framed(message: Buffer, framing: Framing): Buffer[] {
   if (framing === 'octet-counting') return [Buffer.from(`${message.length} `), message];
-  // Fluent Bit ends a message at a zero byte, too.
+  // Fluent Bit also treats a NUL byte as the end of a message.
   return [
-    message.includes(0) ? Buffer.from(message.map((byte) => byte || BLANK)) : message,
+    message.includes(0) ? Buffer.from(message.map((byte) => byte || SPACE)) : message,
     Buffer.of(NEWLINE),
   ];
 }
 
-/** Splits a text into parts of at most so many bytes, between characters of UTF-8. */
+/** Splits text at UTF-8 character boundaries into parts of at most `bytes`. */
 function partsOf(text: Buffer, bytes: number): Buffer[] {
   const parts: Buffer[] = [];
   for (let from = 0; from < text.length; ) {
@@ -83,14 +83,14 @@ function isInsideCharacter(byte: number | undefined): boolean {
   return byte !== undefined && byte >= 0x80 && byte < 0xc0;
 }
 
-/** Removes the name of the service, which the message's header has. */
+/** Strips the service name prefix, because the message header already contains the name. */
 function withoutName({ service, text, isPlain }: LogLine): Buffer {
   if (isPlain) return text;
   const name = Buffer.from(`${service}: `);
   return text.subarray(0, name.length).equals(name) ? text.subarray(name.length) : text;
 }
 
-/** From the `level` of a line of JSON. */
+/** Derives the severity from the `level` field of a JSON line. */
 function severityOf(text: Buffer): number {
   const start = text.indexOf('{');
   // JSON begins the line, or follows the service's name.

@@ -27,10 +27,10 @@ export class Writer {
     for (const [service, pipe] of Object.entries(this.#settings.pipes)) this.#listen(service, pipe);
   }
 
-  /** Ends when every logger has. */
+  /** Makes the process exit once every logger has exited. */
   stop(): void {
     this.#stopping = true;
-    // The pipe of a logger that has ended already gets another end this way.
+    // Opening and closing a pipe triggers another EOF if its logger has already exited.
     for (const service of this.#open) {
       const pipe = this.#settings.pipes[service];
       if (pipe) closeSync(openSync(pipe, constants.O_WRONLY | constants.O_NONBLOCK));
@@ -85,7 +85,7 @@ export class Writer {
   }
 }
 
-/** Waits while the stream is full, as any process would. */
+/** Blocks while the stream is full, like an ordinary blocking write. */
 function writeAll(fd: number, bytes: Buffer): void {
   for (let written = 0; written < bytes.length; ) {
     try {
