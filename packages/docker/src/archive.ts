@@ -11,7 +11,7 @@ export interface ArchiveFile {
   readonly gid?: number;
 }
 
-/** Path -> its content, or content and permissions. */
+/** Maps each path to its content, optionally with permissions and an owner. */
 export type ArchiveFiles = Readonly<Record<string, string | Buffer | ArchiveFile>>;
 
 /** A tar archive of files, in this order, to unpack at `/`. It has no entries for directories. */
@@ -34,15 +34,15 @@ export interface ArchiveEntry {
   readonly type: string;
   /** Permission bits. */
   readonly mode: number;
-  /** Where a link leads. */
+  /** The target of a link. */
   readonly target?: string;
   readonly content: Buffer;
 }
 
 /**
- * All that is in a tar archive.
+ * Reads all entries of a tar archive into memory.
  *
- * @param largest files with more bytes are left out, so that an archive of any size can be searched
+ * @param largest files above this size in bytes are skipped, so that an archive of any size can be searched
  */
 export async function entriesOf(
   archive: NodeJS.ReadableStream,
@@ -55,7 +55,7 @@ export async function entriesOf(
       stream.on('end', next).resume();
       return;
     }
-    // An error of the content is one of the whole archive, which the pipeline reports.
+    // An error in an entry fails the whole archive, and the pipeline reports it.
     contentOf(stream).then((content) => {
       const link = linkname ? { target: linkname } : {};
       entries.push({ path: name, type: type ?? 'file', mode, ...link, content });

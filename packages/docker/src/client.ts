@@ -8,12 +8,12 @@ import { type DockerVariables, dockerDirectory } from './settings.ts';
 import { SshAgent } from './ssh/agent.ts';
 import { parseSshTarget } from './ssh/command.ts';
 
-/** The Engine API's client, with what dockerode has and its types lack. */
+/** The Engine API client, including dockerode methods that its type definitions lack. */
 export type Docker = Dockerode & {
   version(options: { abortSignal: AbortSignal }): Promise<Dockerode.DockerVersion>;
-  /** As `docker save`. */
+  /** Equivalent to `docker save`. */
   getImages(options: { names: readonly string[] }): Promise<NodeJS.ReadableStream>;
-  /** Reads the stream of a pull or a build, also BuildKit's. */
+  /** Reads the progress stream of a pull or a build, including BuildKit builds. */
   followProgress(
     stream: NodeJS.ReadableStream,
     onFinished: (error: Error | null, events: ProgressEvent[]) => void,
@@ -26,7 +26,7 @@ export interface ProgressEvent {
   readonly stream?: string;
   readonly error?: string;
   readonly aux?: unknown;
-  /** Of a pull: the layer, its step (such as `Downloading`), and the bytes of that step. */
+  /** For a pull: the layer, its current step (such as `Downloading`), and that step's progress in bytes. */
   readonly id?: string;
   readonly status?: string;
   readonly progressDetail?: { readonly current?: number; readonly total?: number };
@@ -48,7 +48,7 @@ const TLS_PORT = '2376';
 export function dockerAt(variables: DockerVariables): Docker {
   const host = spelledOut(variables.DOCKER_HOST);
   const [, socketPath] = /^(?:unix|npipe):\/\/(\/.+)$/.exec(host) ?? [];
-  // docker-modem takes what is left out from this process' own DOCKER_HOST.
+  // docker-modem fills in omitted options from this process's DOCKER_HOST.
   if (socketPath !== undefined) return client({ socketPath, host: undefined, protocol: 'http' });
   const url = parseUrl(host);
   if (url.protocol === 'ssh:') {
@@ -66,8 +66,8 @@ function client(options: Dockerode.DockerOptions & { readonly agent?: Agent }): 
 }
 
 /**
- * A value for DOCKER_HOST with its scheme, which `docker` lets one leave out before `address:port`, and we before a
- * path.
+ * Normalizes a DOCKER_HOST value to include a scheme. `docker` accepts a bare `address:port`, and Rollcall
+ * also accepts a bare socket path.
  */
 export function spelledOut(host: string): string {
   const text = host.trim().replace(/^https?:\/\//, 'tcp://');
@@ -85,7 +85,7 @@ function parseUrl(host: string): URL {
   ]);
 }
 
-/** Undefined where the engine is reached without TLS. */
+/** Returns undefined if the connection does not use TLS. */
 function tlsAgent(variables: DockerVariables, port: string): Agent | undefined {
   const { DOCKER_TLS_VERIFY, DOCKER_TLS, DOCKER_CERT_PATH } = variables;
   if (!DOCKER_TLS_VERIFY && !DOCKER_TLS && port !== TLS_PORT) return undefined;

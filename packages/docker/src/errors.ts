@@ -1,13 +1,17 @@
 export type NoEngineCode = 'HOST_INVALID' | 'HOST_UNREACHABLE' | 'NO_ENGINE';
 
 /**
- * No engine can be used. The message is a sentence without a full stop, the advice has what was tried and what to do.
+ * Thrown when no engine is usable. The message is a sentence without a full stop, and `advice` lists what was
+ * tried and what to do.
  */
 export class NoEngineError extends Error {
   override readonly name = 'NoEngineError';
-  /** `NO_ENGINE` where none was named and none was found; else what is wrong with the one that was named. */
+  /**
+   * `NO_ENGINE` if none was configured or found. The other codes describe a problem with the configured
+   * engine.
+   */
   readonly code: NoEngineCode;
-  /** A line each. */
+  /** One entry per line of output. */
   readonly advice: readonly string[];
 
   constructor(code: NoEngineCode, message: string, advice: readonly string[], options?: ErrorOptions) {
@@ -20,7 +24,7 @@ export class NoEngineError extends Error {
 /** The SSH connection to an engine failed. The message is ssh's own where it printed one. */
 export class SshError extends Error {
   override readonly name = 'SshError';
-  /** The rest of ssh's output and what to do, a line each. */
+  /** The rest of ssh's output, followed by what to do. One entry per line. */
   readonly advice: readonly string[];
 
   constructor(message: string, advice: readonly string[]) {
@@ -29,7 +33,7 @@ export class SshError extends Error {
   }
 }
 
-/** The HTTP status of an engine's answer that rejects something; undefined where there was no answer. */
+/** Returns the HTTP status of an engine's error response, or undefined if there was no response. */
 export function statusOf(error: unknown): number | undefined {
   return (error as { statusCode?: number }).statusCode;
 }

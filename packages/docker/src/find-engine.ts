@@ -8,9 +8,9 @@ import { LOGIN_TIMEOUT_MS } from './ssh/session.ts';
 
 export interface FoundEngine {
   readonly docker: Docker;
-  /** As a value for DOCKER_HOST. */
+  /** The engine's address in DOCKER_HOST format. */
   readonly host: string;
-  /** For child processes that are to use the same engine. */
+  /** The environment variables that make a child process use the same engine. */
   readonly variables: DockerVariables;
   /** `Docker 29.1.0`, `Podman 5.4.2` */
   readonly product: string;
@@ -23,10 +23,11 @@ export interface FoundEngine {
 const VERSION_TIMEOUT_MS = 60_000;
 
 /**
- * Finds the engine that `docker` would use: the one that DOCKER_HOST, DOCKER_CONTEXT or the current context names, and
- * no other. Where none is named, the first that answers of `own`, Docker's usual sockets and Podman's.
+ * Finds the engine that `docker` would use. If DOCKER_HOST, DOCKER_CONTEXT or the current context specifies
+ * one, there is no fallback. Otherwise, it tries `own`, Docker's default sockets and then Podman's, and
+ * returns the first that responds.
  *
- * @param own a value for DOCKER_HOST
+ * @param own an address in DOCKER_HOST format
  * @throws NoEngineError
  */
 export async function findEngine(own?: string): Promise<FoundEngine> {
@@ -90,9 +91,9 @@ export function usualHosts(platform = process.platform): string[] {
 
 interface NamedEngine {
   readonly variables: DockerVariables;
-  /** For a message: its address, and the setting that has it. */
+  /** The engine's address and the setting that it came from, for messages. */
   readonly place: string;
-  /** What lets one use another engine. */
+  /** Advice on how to select another engine. */
   readonly otherwise: string;
 }
 
@@ -121,9 +122,9 @@ function namedEngine(): NamedEngine | undefined {
 }
 
 interface Problem {
-  /** As it reads after a colon. */
+  /** The reason, worded to follow a colon. */
   readonly why: string;
-  /** Where there is more to do than to start the engine. */
+  /** Present if starting the engine would not be enough. */
   readonly advice?: readonly string[];
 }
 

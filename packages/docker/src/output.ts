@@ -5,7 +5,7 @@ import type { Container } from './client.ts';
 const HEADER_BYTES = 8;
 const STDOUT = 1;
 const STDERR = 2;
-/** How often a command that has ended is asked for its exit code, in ms: its output may end a moment before it. */
+/** The polling interval for a command's exit code. Its output can close shortly before it exits. */
 const EXIT_CODE_EVERY_MS = 20;
 
 export type OutputStream = 'stdout' | 'stderr';
@@ -15,7 +15,7 @@ export interface Frame {
   readonly bytes: Buffer;
 }
 
-/** What an engine sends of a container's or a command's output: as it comes, or all of it. */
+/** The raw output of a container or a command, either streamed or buffered. */
 export type Chunks = AsyncIterable<Buffer> | Iterable<Buffer>;
 
 /**
@@ -62,7 +62,7 @@ export interface OutputLine {
   readonly text: string;
 }
 
-/** Yields the lines of both streams, each as soon as it is complete. A last line may lack its end. */
+/** Yields the lines of both streams as they complete, including a final line without a newline. */
 export async function* linesOf(chunks: Chunks): AsyncGenerator<OutputLine> {
   const begun: Record<OutputStream, Buffer[]> = { stdout: [], stderr: [] };
   for await (const { stream, bytes } of framesOf(chunks)) {
@@ -83,11 +83,11 @@ export async function* linesOf(chunks: Chunks): AsyncGenerator<OutputLine> {
 export interface Output {
   readonly stdout: string;
   readonly stderr: string;
-  /** Both, in the order in which the engine got them. */
+  /** Both streams, interleaved in the order in which the engine received them. */
   readonly both: string;
 }
 
-/** The whole of an output. */
+/** Reads the output until it closes. */
 export async function outputOf(chunks: Chunks): Promise<Output> {
   const frames: Frame[] = [];
   for await (const frame of framesOf(chunks)) frames.push(frame);
@@ -100,7 +100,7 @@ export interface ExecResult extends Output {
   readonly exitCode: number;
 }
 
-/** Runs a command in a container to its end, without a shell. */
+/** Runs a command in a container, without a shell, and waits for it to exit. */
 export async function execIn(
   container: Container,
   command: readonly string[],
@@ -116,7 +116,7 @@ export async function execIn(
   return { ...output, exitCode: await exitCodeOf(exec) };
 }
 
-/** Waits until a command whose output has ended has exited. */
+/** Waits for a command to exit after its output has closed. */
 export async function exitCodeOf(exec: Awaited<ReturnType<Container['exec']>>): Promise<number> {
   for (;;) {
     const { Running, ExitCode } = await exec.inspect();

@@ -4,18 +4,18 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import * as v from 'valibot';
 
-/** How an engine is reached, as `docker` reads it from its environment. */
+/** The environment variables that `docker` uses to connect to an engine. */
 export interface DockerVariables {
   readonly DOCKER_HOST: string;
-  /** Any value: by TLS. */
+  /** Any non-empty value enables TLS with certificate verification. */
   readonly DOCKER_TLS_VERIFY?: string | undefined;
-  /** Any value: by TLS, whatever the engine's certificate is, unless `DOCKER_TLS_VERIFY` is set, too. */
+  /** Any non-empty value enables TLS. The certificate is verified only if `DOCKER_TLS_VERIFY` is also set. */
   readonly DOCKER_TLS?: string | undefined;
-  /** The directory with ca.pem, cert.pem and key.pem; `~/.docker` where it is absent. */
+  /** The directory that contains ca.pem, cert.pem and key.pem. Default: `~/.docker`. */
   readonly DOCKER_CERT_PATH?: string | undefined;
 }
 
-/** `docker context` keeps them so: https://pkg.go.dev/github.com/docker/cli/cli/context/store */
+/** The storage format of `docker context`: https://pkg.go.dev/github.com/docker/cli/cli/context/store */
 const config = v.object({ currentContext: v.optional(v.string()) });
 const metadata = v.object({
   Endpoints: v.object({
@@ -23,12 +23,12 @@ const metadata = v.object({
   }),
 });
 
-/** Where `docker` has its settings. */
+/** The Docker CLI's configuration directory. */
 export function dockerDirectory(): string {
   return process.env['DOCKER_CONFIG'] || join(homedir(), '.docker');
 }
 
-/** The context that `docker` uses where DOCKER_HOST is not set; undefined for its default. */
+/** Returns the context that `docker` uses if DOCKER_HOST is unset, or undefined for the default context. */
 export function chosenContext(): string | undefined {
   const name = process.env['DOCKER_CONTEXT'] || readJson('config.json', config)?.currentContext;
   return name === '' || name === 'default' ? undefined : name;
@@ -39,7 +39,7 @@ export function isEngineNamed(): boolean {
   return Boolean(process.env['DOCKER_HOST']?.trim()) || chosenContext() !== undefined;
 }
 
-/** How the engine of a context is reached; undefined where there is no such context. */
+/** Returns a context's connection settings, or undefined if the context does not exist. */
 export function readContext(name: string): DockerVariables | undefined {
   const id = createHash('sha256').update(name).digest('hex');
   const endpoint = readJson(join('contexts', 'meta', id, 'meta.json'), metadata)?.Endpoints.docker;

@@ -3,7 +3,7 @@ import { stripVTControlCharacters } from 'node:util';
 import { SshError } from '../errors.ts';
 import { loginArguments, type SshTarget } from './command.ts';
 
-/** As bash, dash, zsh and fish report it. */
+/** Matches the "command not found" messages of bash, dash, zsh and fish. */
 const NO_DOCKER = /docker: (?:command )?not found|(?:command not found|unknown command): docker/i;
 const NO_ACCESS = /dial unix .*permission denied|permission denied while trying to connect/i;
 const NOT_RUNNING = /dial unix .*(?:no such file|connection refused)|cannot connect to the docker daemon/i;
@@ -37,7 +37,7 @@ export function connectionFailure(target: SshTarget, stderr: string, fallback: s
   ]);
 }
 
-/** As `connectionFailure`, for a session that had already reached the engine. */
+/** Like `connectionFailure`, but for a session that had already reached the engine. */
 export function disconnection(stderr: string, fallback: string): SshError {
   const { message, details } = parse(stderr, fallback);
   return new SshError(message, [...details, 'Run the same command again to resume.']);

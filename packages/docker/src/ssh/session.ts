@@ -5,7 +5,10 @@ import { SshError } from '../errors.ts';
 import { CONNECT_TIMEOUT_S, dialArguments, type SshTarget } from './command.ts';
 import { connectionFailure, disconnection } from './failure.ts';
 
-/** For the connection, the login and the engine's first response. Longer than ssh's own timeout, whose error is better. */
+/**
+ * Covers the connection, the login and the engine's first response. It exceeds ssh's own timeout, which
+ * produces a better error.
+ */
 export const LOGIN_TIMEOUT_MS = (CONNECT_TIMEOUT_S + 20) * 1000;
 /** How long to wait for the rest of stderr after ssh has exited. A ProxyCommand can keep the pipe open. */
 const STDERR_TIMEOUT_MS = 500;
