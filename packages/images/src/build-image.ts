@@ -22,13 +22,14 @@ export interface BuildRequest {
   onLine: (line: string) => void;
 }
 
-/** Lines of a failed step's output in the error. */
+/** How many lines of a failed build's output to include in the error. */
 const lastLines = 25;
 
 /**
- * Builds an image through the Engine API, without a docker client: by BuildKit where the engine is Docker, else by
- * the engine's own builder.
- * @throws ImageError BUILD_FAILED with the last lines of the failed step.
+ * Builds an image through the Engine API, without the Docker CLI. It uses BuildKit if available, and the
+ * engine's own builder otherwise.
+ *
+ * @throws ImageError BUILD_FAILED with the last lines of the failed step
  */
 export async function buildImage(engine: Engine, request: BuildRequest): Promise<ImageFound> {
   const [tag] = request.tags;
@@ -69,8 +70,8 @@ async function build(
 }
 
 /**
- * The context as a tar archive that depends on paths, contents and modes only: sorted, owned by root, from 1970. So the
- * same sources hit the build cache on every machine.
+ * Packs the context into a tar archive that depends only on paths, contents and modes. Entries are sorted,
+ * owned by root and dated 1970, so the same sources hit the build cache on every machine.
  */
 export function contextArchive(context: Context): Readable {
   const sorted = [...context].sort(([a], [b]) => (a < b ? -1 : 1));

@@ -2,8 +2,8 @@ import { StringDecoder } from 'node:string_decoder';
 import type { ProgressEvent } from '@rollcall/docker';
 
 /**
- * dockerode 5.0.1 passes on the output of a BuildKit step as base64 chunks. Its other lines (step names, progress) all
- * have a blank, which base64 never has.
+ * dockerode 5.0.1 emits the output of a BuildKit step as base64 chunks. Its other lines (step names,
+ * progress) all contain a space, which base64 never does.
  */
 const base64 = /^[A-Za-z0-9+/]+={0,2}\n$/;
 
@@ -32,7 +32,7 @@ export class BuildOutput {
     }
   }
 
-  /** Reports the last line, which may lack its end. */
+  /** Flushes the last line, which may lack a newline. */
   end(): void {
     this.#report(this.#rest);
     this.#rest = '';
@@ -61,7 +61,8 @@ export class BuildOutput {
 }
 
 /**
- * Without colours (the classic builder's for stderr) and without what a carriage return overwrites (apt's progress).
+ * Strips colors, which the classic builder uses for stderr, and text that a carriage return overwrites, such
+ * as apt's progress.
  */
 function asSeenOnTerminal(line: string): string {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: an escape sequence begins with one.

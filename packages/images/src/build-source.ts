@@ -13,20 +13,20 @@ export interface BuiltImage {
   id: string;
   /** Bytes, shared layers included. */
   size: number;
-  /** False where the engine had this image already, made from the same inputs. */
+  /** False if the engine already had an image built from the same inputs. */
   built: boolean;
 }
 
 export interface BuildOptions {
-  /** Gets a line for each step of a build, and for what takes long before it. */
+  /** Receives a line for each build step and each slow preparation step. */
   readonly progress: (line: string) => void;
-  /** Brings the bottom layer to the engine. Default: the function of this package. */
+  /** Provides the Debian base image. Default: `ensureDebian`. */
   readonly debian?: typeof ensureDebian;
 }
 
 /**
- * Makes sure that the engine has the image of a source, tagged `rollcall/<name>:latest`. The engine itself is asked, so
- * an image that was removed or an engine that was swapped is never taken for built.
+ * Builds a source's image as `rollcall/<name>:latest` unless it is up to date. It always checks the engine,
+ * so it notices a removed image or a different engine.
  *
  * @throws ImageError BUILD_FAILED with the failing step's output, PARENT_MISSING, DEBIAN_FAILED
  */
@@ -59,7 +59,7 @@ export async function buildSource(
   return { tag, id, size, built: true };
 }
 
-/** BuildKit's steps and the classic builder's, without what they print: a failed build's error has that. */
+/** Matches the builders' step headings. A step's output appears only in the error of a failed build. */
 function isStep(line: string): boolean {
   return /^(=> \[.*\d+\/\d+\]|Step \d|STEP \d)/.test(line);
 }
@@ -69,7 +69,9 @@ function shorten(step: string): string {
   return line.length > 100 ? `${line.slice(0, 99)}…` : line;
 }
 
-/** The ids of the images that the Dockerfile builds on. What is not ours is left to the engine to pull. */
+/**
+ * Returns the IDs of the Rollcall images that the Dockerfile builds on. The engine pulls any others itself.
+ */
 async function findParents(
   engine: Engine,
   source: ImageSource,

@@ -12,18 +12,21 @@ import { findImage } from './find-image.ts';
 import { installLocked, programsIn } from './locked-programs.ts';
 import { type ImageSource, isDebian, isOurs, parentsOf } from './source.ts';
 
-/** Beside the build contexts, which are archives so that nothing on their way changes a name or a mode. */
+/**
+ * The index of the build contexts. They are stored as archives so that packaging cannot alter file names or
+ * modes.
+ */
 const LIST = 'images.json';
 const VERSION = 'org.opencontainers.image.version';
 
-/** Where npm's programs would be in a context, it has what they are installed from: they are some 100 MB. */
+/** A bundled context contains the npm lockfile instead of the installed binaries, which take some 100 MB. */
 const LOCK = 'npm/package-lock.json';
 const MANIFESTS = ['npm/package.json', LOCK];
 
-/** An image in the list, by its tag. */
+/** The contents of the index, keyed by image tag. */
 type Carried = Readonly<Record<string, Pick<ImageSource, 'labels' | 'revision'>>>;
 
-/** Writes sources into a directory, for a package that carries them. */
+/** Writes image sources to a directory, to be bundled with a package. */
 export async function writeSources(directory: string, sources: readonly ImageSource[]): Promise<void> {
   await mkdir(directory, { recursive: true });
   for (const { tag, context } of sources) await writeFile(archiveIn(directory, tag), contextArchive(context));
@@ -33,14 +36,14 @@ export async function writeSources(directory: string, sources: readonly ImageSou
   await writeFile(join(directory, LIST), `${JSON.stringify(list, undefined, 2)}\n`);
 }
 
-/** The tags of the images that a directory has the sources of; none where there is no such directory. */
+/** Returns the tags of the images whose sources are in a directory, or none if it does not exist. */
 export async function carriedImages(directory: string): Promise<string[]> {
   return Object.keys(await readList(directory));
 }
 
 /**
- * Makes sure that the engine has an image from a directory of sources, and builds its parents first where it lacks them in
- * the same version.
+ * Builds an image from a directory of sources unless it is up to date. Parents that are missing or have a
+ * different version are built first.
  *
  * @param tag `rollcall/<name>`
  * @throws ImageError
@@ -78,7 +81,7 @@ function archiveIn(directory: string, tag: string): string {
   return join(directory, `${basename(tag)}.tar`);
 }
 
-/** The context as the workspace has it, where the programs are installed already. */
+/** Replaces the npm manifests with the installed binaries, so that the context matches the workspace's. */
 async function withPrograms({ context }: ImageSource, engine: Engine): Promise<Map<string, ContextFile>> {
   if (!context.has(LOCK)) return new Map(context);
   const scratch = await mkdtemp(join(tmpdir(), 'rollcall-'));

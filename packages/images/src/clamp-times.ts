@@ -14,7 +14,7 @@ export function clampTimes(archive: Buffer, latest: number): void {
   let at = 0;
   while (at + BLOCK <= archive.length) {
     const header = archive.subarray(at, at + BLOCK);
-    // Two blocks of zeros end it.
+    // Two zero blocks mark the end of the archive.
     if (header[0] === 0) return;
     if (numberIn(header, TIME) > latest) {
       header.write(`${latest.toString(8).padStart(TIME.length - 1, '0')}\0`, TIME.at, 'latin1');
@@ -24,14 +24,16 @@ export function clampTimes(archive: Buffer, latest: number): void {
   }
 }
 
-/** Octal digits, or, with the first bit set, a big-endian number: what does not fit into octal digits. */
+/**
+ * Parses a numeric field: octal digits or, if the high bit is set, a big-endian value too large for octal.
+ */
 function numberIn(header: Buffer, { at, length }: { at: number; length: number }): number {
   const field = header.subarray(at, at + length);
   if (((field[0] ?? 0) & 0x80) !== 0) return field.readUIntBE(length - 6, 6);
   return Number.parseInt(field.toString('latin1'), 8) || 0;
 }
 
-/** The sum of the header's bytes, with blanks in the field of the sum itself. */
+/** The header checksum: the sum of its bytes, with the checksum field itself filled with spaces. */
 function sumOf(header: Buffer): number {
   const bytes = Buffer.from(header);
   bytes.fill(' ', SUM.at, SUM.at + SUM.length);

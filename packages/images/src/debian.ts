@@ -9,10 +9,10 @@ import { sourceDateEpoch } from './reproducible.ts';
 
 const official = { name: 'debian', tag: 'trixie-slim' };
 
-/** A registry answers at once, unless a firewall drops the packets. */
-const silenceLimitMs = 20_000;
+/** A registry responds promptly unless a firewall drops the packets. */
+const idleTimeoutMs = 20_000;
 
-/** By which mmdebstrap knows Debian's packages. */
+/** The keyring that mmdebstrap uses to verify Debian's packages. */
 export const keyring = '/usr/share/keyrings/debian-archive-keyring.gpg';
 const suites = [
   ['http://deb.debian.org/debian', 'trixie'],
@@ -20,11 +20,13 @@ const suites = [
   ['http://deb.debian.org/debian-security', 'trixie-security'],
 ] as const;
 
-/** What Debian's slim image excludes, too. The copyright files must stay. */
+/** Debian's slim image also excludes these paths. The copyright files must stay. */
 const excluded = ['/usr/share/man/*', '/usr/share/info/*', '/usr/share/locale/*', '/usr/share/doc/*'];
 const included = ['/usr/share/doc/*/copyright', '/usr/share/locale/locale.alias'];
 
-/** Kept in the image for later builds: apt makes no binary caches (50 MB) and fetches no translations. */
+/**
+ * These options persist for later builds: apt creates no binary caches (50 MB) and fetches no translations.
+ */
 const aptOptions = [
   'Acquire::Languages "none"',
   'APT::Install-Recommends "false"',
@@ -32,10 +34,10 @@ const aptOptions = [
   'Dir::Cache::srcpkgcache ""',
 ];
 
-/** As above, but mmdebstrap itself needs the packages that it downloads. */
+/** This option is set in a hook instead, because mmdebstrap itself needs the packages that it downloads. */
 const keepNoPackages = `echo 'APT::Keep-Downloaded-Packages "false";' > "$1/etc/apt/apt.conf.d/99rollcall"`;
 
-/** Scripts and sudo often run without the directories of system commands. */
+/** The PATH of scripts and sudo often lacks the system directories. */
 const PATH = `${process.env['PATH'] ?? ''}:/usr/sbin:/usr/bin:/sbin:/bin`;
 
 /** Files that differ between runs or machines. */
@@ -56,9 +58,10 @@ export interface DebianOptions {
 }
 
 /**
- * Makes sure that the engine has a Debian 13 image of this tag, the bottom layer of all others: `debian:trixie-slim`
- * where the engine has it or can pull it, else one made from Debian's packages by mmdebstrap (on Debian or Ubuntu as
- * root).
+ * Ensures that the engine has the Debian 13 base image under this tag. It uses `debian:trixie-slim` if the
+ * engine has it or can pull it. Otherwise, it builds one with mmdebstrap, which requires root on Debian or
+ * Ubuntu.
+ *
  * @throws ImageError DEBIAN_FAILED
  */
 export async function ensureDebian(engine: Engine, options: DebianOptions): Promise<ImageFound> {
@@ -102,7 +105,7 @@ async function useOfficial(
   }
   const [repo = tag, version = 'latest'] = tag.split(':');
   await engine.docker.getImage(name).tag({ repo, tag: version });
-  // By Rollcall's name only, so that nothing of it is left when that is removed.
+  // Keep only Rollcall's tag, so that removing that tag removes the image.
   if (isNew) await engine.docker.getImage(name).remove();
   return await findImage(engine, tag);
 }
@@ -110,8 +113,8 @@ async function useOfficial(
 async function pull(engine: Engine, name: string): Promise<string | undefined> {
   const silence = new AbortController();
   const watch = setTimeout(
-    () => silence.abort(new Error(`no response within ${silenceLimitMs / 1000} s`)),
-    silenceLimitMs,
+    () => silence.abort(new Error(`no response within ${idleTimeoutMs / 1000} s`)),
+    idleTimeoutMs,
   );
   try {
     const stream = await pullImage(engine.docker, name, { abortSignal: silence.signal });

@@ -1,6 +1,6 @@
 /**
- * The images that a Dockerfile builds on: what its `FROM` lines name, without the names of its own stages.
- * The last one is what the image itself descends from.
+ * Returns the images in a Dockerfile's `FROM` lines, excluding its own stage names. The last one is the
+ * parent of the final image.
  */
 export function imagesNamedByFrom(dockerfile: string): string[] {
   const stages = new Map<string, string>();

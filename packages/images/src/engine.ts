@@ -1,4 +1,4 @@
 import type { FoundEngine } from '@rollcall/docker';
 
-/** The engine that gets the images. */
+/** The engine on which images are built. */
 export type Engine = Pick<FoundEngine, 'docker' | 'host'>;

@@ -3,11 +3,14 @@ import { join, relative, sep } from 'node:path';
 
 export interface ContextFile {
   content: Buffer;
-  /** Permission bits: 0o755 or 0o644. Git keeps no other difference, and the umask of a clone is no input. */
+  /**
+   * Permission bits: 0o755 or 0o644. Git tracks only the execute bit, and a clone's umask must not affect the
+   * build.
+   */
   mode: number;
 }
 
-/** All files below `directory` by their path in it; none where there is no such directory. */
+/** Reads all files under `directory`, keyed by relative path. A missing directory counts as empty. */
 export async function readFiles(directory: string): Promise<Map<string, ContextFile>> {
   const entries = await readdir(directory, { recursive: true, withFileTypes: true }).catch((error) => {
     if (error.code === 'ENOENT') return [];

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { ContextFile } from './files.ts';
 
-/** What an image was made from; the same inputs need not be built again. */
+/** The label that holds the hash of an image's inputs. The build is skipped if the hash is unchanged. */
 export const inputsLabel = 'rollcall.inputs';
 
 /**

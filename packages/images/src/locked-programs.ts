@@ -7,24 +7,25 @@ import { type ContextFile, readFiles } from './files.ts';
 
 type Files = ReadonlyMap<string, ContextFile>;
 
-/** What a program in an npm package consists of; some bring headers and manuals, too. */
+/** Selects an npm package's binaries and license. Some packages also contain headers and manuals. */
 const TAKEN = /^([^/]+)\/(bin\/.+|LICENSE)$/;
 
 /**
- * Installs the packages that a lockfile names, for Linux. Their own scripts are not run.
+ * Installs a lockfile's packages for Linux, without running their install scripts.
  *
  * @param manifests `package.json` and `package-lock.json`
- * @param cpu as npm names it: `x64`, `arm64`
- * @param to a directory that does not exist yet; after a failure it still does not
- * @returns its `node_modules`
- * @throws ImageError PROGRAMS_ABSENT where npm cannot get them
+ * @param cpu the architecture in npm's notation: `x64`, `arm64`
+ * @param to a directory that must not exist yet, and is created only on success
+ * @returns the path of its `node_modules`
+ * @throws ImageError PROGRAMS_ABSENT if npm fails
  */
 export async function installLocked(manifests: Files, cpu: string, to: string): Promise<string> {
   await mkdir(dirname(to), { recursive: true });
   const half = await mkdtemp(`${to}-`);
   try {
     for (const [name, { content }] of manifests) await writeFile(join(half, name), content);
-    // Uses a shell, because npm is a batch file on Windows. The CPU's name comes from the engine, so it stays out of it.
+    // npm is a batch file on Windows, so this needs a shell. `cpu` comes from the engine, so it is passed in
+    // the environment rather than on the command line.
     const env = { ...process.env, npm_config_cpu: cpu };
     await promisify(exec)('npm ci --os=linux --no-bin-links --ignore-scripts --no-audit', { cwd: half, env });
     await rename(half, to);
@@ -37,7 +38,7 @@ export async function installLocked(manifests: Files, cpu: string, to: string): 
   return join(to, 'node_modules');
 }
 
-/** The programs of the packages in a `node_modules`, by their paths from the package's name on. */
+/** Returns the binaries and licenses in a `node_modules` directory, keyed by relative path. */
 export async function programsIn(modules: string): Promise<Map<string, ContextFile>> {
   return new Map([...(await readFiles(modules))].filter(([path]) => TAKEN.test(path)));
 }

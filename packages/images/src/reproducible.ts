@@ -29,10 +29,10 @@ interface Configuration {
 type Manifest = [{ Config: string; RepoTags: string[]; Layers: string[] }];
 
 /**
- * As `buildImage`, but with fixed times for the files in the image's own layers and in its configuration, so that the
- * same steps make an image with the same ID. (BuildKit can do that only for images that it exports.)
+ * Like `buildImage`, but normalizes the timestamps in the image's own layers and its configuration, so that
+ * the same steps produce the same image ID. BuildKit can do that only for images that it exports.
  *
- * With Podman, and with Docker on containerd's image store, the image stays as it was built.
+ * With Podman or Docker's containerd image store, the image is left as built.
  *
  * @param parent the parent image, whose layers are not changed
  * @throws ImageError BUILD_FAILED
@@ -57,7 +57,7 @@ export async function buildReproducibly(
       `${request.tags[0]} was built, but its timestamps could not be normalized: ${why}`,
     );
   }
-  // Somebody may have made a container of it just now.
+  // Ignore a conflict: a container may have been created from the image in the meantime.
   await docker
     .getImage(built.id)
     .remove()

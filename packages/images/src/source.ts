@@ -1,19 +1,21 @@
 import { imagesNamedByFrom } from './dockerfile.ts';
 import type { ContextFile } from './files.ts';
 
-/** All that an image of Rollcall's is built from, but its parents. */
+/** The inputs of a Rollcall image, excluding its parent images. */
 export interface ImageSource {
   /** `rollcall/<name>`, without `:latest`. */
   readonly tag: string;
   /** The build context, with its `Dockerfile`. */
   readonly context: ReadonlyMap<string, ContextFile>;
-  /** What the image says about itself. With other labels it is another image. */
+  /** The image's labels. Changing them triggers a rebuild. */
   readonly labels: Readonly<Record<string, string>>;
-  /** The commit that the sources are of, as a label. A commit that changes nothing else makes no other image. */
+  /** The label for the source commit. Changing only this does not trigger a rebuild. */
   readonly revision: Readonly<Record<string, string>>;
 }
 
-/** The images that a source's Dockerfile names by FROM; the last is the one that the image descends from. */
+/**
+ * Returns the images in the `FROM` lines of a source's Dockerfile. The last one is the image's direct parent.
+ */
 export function parentsOf({ context }: Pick<ImageSource, 'context'>): string[] {
   return imagesNamedByFrom(String(context.get('Dockerfile')?.content ?? ''));
 }
@@ -22,7 +24,9 @@ export function isOurs(image: string): boolean {
   return image.startsWith('rollcall/');
 }
 
-/** The bottom of the family: not built from sources, but pulled or made from Debian's packages. */
+/**
+ * Whether this is the Debian base image, which is pulled or bootstrapped rather than built from a Dockerfile.
+ */
 export function isDebian(image: string): boolean {
   return image.startsWith('rollcall/debian:');
 }
