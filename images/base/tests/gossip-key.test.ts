@@ -34,7 +34,7 @@ it('different gossip keys are logged on both sides, and are the problem in the s
     expect(problem).toContain(`${at} ${difference}`);
     await until('the problem in the log', async () => (await node.logs()).includes(`"msg":"${problem}"`));
   }
-  // It has no seeds beside itself, so it notices only that others try to join.
+  // The inside node is its own only seed, so it detects the mismatch only when others try to join.
   await until('a warning about each', async () => {
     const logs = await inside.logs();
     return (

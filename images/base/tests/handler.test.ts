@@ -31,7 +31,7 @@ export default defineHandler({
 
 const HANDLER = '/run/rollcall/scandir/handler';
 
-/** Not by `exec`, whose result the engine discards when the container exits because of the file. */
+/** Avoids `exec`, whose result the engine discards if the file makes the container exit. */
 const createFile = (container: TestContainer, path: string) => container.writeFiles({ [path]: '' });
 
 const untilRunning = (container: TestContainer) =>
@@ -78,7 +78,7 @@ it('a stop during the load of the role still drains it', async () => {
   expect(await node.logs()).toContain('the role drains');
 });
 
-describe('a handler that has not ended with the time of its drain', () => {
+describe('a handler that has not exited by its drain timeout', () => {
   async function startSlowToEnd(stopSeconds: string) {
     const slow = await stage.run({
       image: 'rollcall/base',
@@ -89,15 +89,15 @@ describe('a handler that has not ended with the time of its drain', () => {
     return slow;
   }
 
-  it('may end while the other services do', async () => {
+  it('may exit while the other services stop', async () => {
     const slow = await startSlowToEnd('600');
     const stopped = slow.stop({ timeoutSeconds: 900 });
-    await until('the agent to end', async () => (await slow.logs()).includes('Gracefully shutting down'));
+    await until('the agent to stop', async () => (await slow.logs()).includes('Gracefully shutting down'));
     await createFile(slow, '/tmp/end');
     expect(await stopped, await slow.logs()).toBe(0);
   });
 
-  it('is killed when their time is over, too', async () => {
+  it('is killed after their stop timeout', async () => {
     const slow = await startSlowToEnd('5');
     expect(await slow.stop({ timeoutSeconds: 900 })).toBe(70);
     expect(await slow.logs()).toContain(

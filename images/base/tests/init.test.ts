@@ -41,7 +41,7 @@ describe(`${image} explains its exit code`, () => {
   });
 });
 
-it(`${image} ends in order by Ctrl-C, which a terminal sends to more processes than the first`, async () => {
+it(`${image} shuts down gracefully on Ctrl-C, which a terminal sends to more processes than the first`, async () => {
   const container = await containers.start({ attachable: true, tty: true });
   await untilRunning(container);
   const { input } = await container.attach();

@@ -17,9 +17,9 @@ const AFTER_GO = 'until test -e /run/go; do sleep 0.1; done';
 /** More long lines than fit into a buffer of 1 MB, or into one connection. */
 const MANY = 2500;
 
-/** Has the images and the network. */
+/** Owns the images and the network. */
 let shared: Stage;
-/** Has the containers of one test. */
+/** Owns the containers of one test. */
 let stage: Stage;
 let images: { readonly collector: string; readonly app: string };
 let network: string;
@@ -197,7 +197,7 @@ it('sends the last lines of all services when the container stops', async () => 
   await node.exec(['touch', '/run/go']);
   await untilWritten(node);
   expect(await node.stop()).toBe(0);
-  // The collector writes its file after it has read.
+  // The collector may write its file some time after receiving the lines.
   await until('the last line', async () => (await collector.textsOf('app')).includes('bye'));
   expect(numbersIn(await collector.textsOf('app'))).toEqual([...numbersUpTo(MANY), 'bye']);
   await until('the last line of the handler', async () =>

@@ -31,7 +31,7 @@ async function statusOf(client: SerfClient, name: string): Promise<string | unde
   return (await client.members()).find(({ Name }) => Name === name)?.Status;
 }
 
-test('an agent refuses a connection with a wrong key', async () => {
+test('an agent rejects a connection with a wrong key', async () => {
   const rpc = { ...agents.rpc('a'), authKey: 'another' };
   await expect(SerfClient.connect(rpc)).rejects.toMatchObject({ code: 'RPC_UNAUTHORIZED' });
 });
@@ -45,9 +45,9 @@ test('the list of members has their addresses and tags', async () => {
   expect(blue?.Addr.length).toBeGreaterThanOrEqual(4);
 });
 
-test('requests sent at the same time each get their own answer', async () => {
+test('requests sent at the same time each get their own response', async () => {
   const client = await agents.client('a');
-  const [members, joined, refused, more] = await Promise.allSettled([
+  const [members, joined, rejected, more] = await Promise.allSettled([
     client.members(),
     client.join([agents.gossipAddress('b')]),
     client.respond(4711, new Uint8Array()),
@@ -55,7 +55,7 @@ test('requests sent at the same time each get their own answer', async () => {
   ]);
   expect(members).toMatchObject({ status: 'fulfilled', value: { length: 4 } });
   expect(joined).toMatchObject({ status: 'fulfilled', value: 1 });
-  expect(refused).toMatchObject({ status: 'rejected', reason: { code: 'RPC_REFUSED' } });
+  expect(rejected).toMatchObject({ status: 'rejected', reason: { code: 'RPC_REFUSED' } });
   expect(more).toMatchObject({ status: 'fulfilled', value: { length: 4 } });
 });
 
@@ -94,7 +94,7 @@ test('an agent that leaves is "left", one that is killed is "failed"', async () 
   await until('failed to fail', async () => (await statusOf(a, 'failed')) === 'failed');
 });
 
-test('a response to an unknown query is refused', async () => {
+test('a response to an unknown query is rejected', async () => {
   const a = await agents.client('a');
   await expect(a.respond(4711, new Uint8Array())).rejects.toMatchObject({ code: 'RPC_REFUSED' });
 });

@@ -24,7 +24,7 @@ afterAll(async () => {
   await agents?.close();
 });
 
-/** A query for one test: a query's handler cannot be replaced. */
+/** Each test needs its own query, because a query's handler cannot be replaced. */
 function drainNamed(name: string) {
   return defineQuery({ ...drainQuery, name });
 }
@@ -64,7 +64,7 @@ test('a query to no nodes ends at once', async () => {
   expect(result).toEqual({ answers: new Map(), refused: new Map(), missing: [] });
 });
 
-test('an invalid answer is reported as a refusal with the reason', async () => {
+test('an invalid answer is reported as a rejection with the reason', async () => {
   const query = drainNamed('shape');
   clusters.b.queries.answer(query, async () => ({ applied: 'yes', inFlight: 0 }) as never);
   const result = await clusters.a.queries.ask(query, leaving, { nodes: ['b'], timeoutMs });
@@ -138,16 +138,16 @@ test('an error in the condition rejects the query, and later queries work', asyn
   expect((await clusters.a.queries.ask(query, leaving, { nodes: ['b'], timeoutMs })).answers.size).toBe(1);
 });
 
-test('a second handler for a query is refused', () => {
+test('a second handler for a query is rejected', () => {
   const query = drainNamed('twice');
   const answer = () => clusters.a.queries.answer(query, async () => applied(0));
   answer();
   expect(answer).toThrow(expect.objectContaining({ code: 'QUERY_ANSWERED_TWICE' }));
 });
 
-// Each waits for the deadline of its query.
+// These tests run concurrently because each waits for its query's deadline.
 describe.concurrent('at the deadline', () => {
-  it('an error in a handler is reported as a refusal, a node without an answer as missing', async () => {
+  it('an error in a handler is reported as a rejection, a node without an answer as missing', async () => {
     const query = drainNamed('refused');
     clusters.b.queries.answer(query, async ({ node }) => {
       throw new Error(`no ${node} here`);

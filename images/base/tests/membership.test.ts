@@ -41,7 +41,7 @@ test('the first view has all members of the joined cluster', async () => {
   await open({ a: {}, b: {}, c: {} });
   await agents.start('a', 'b', 'c');
   const seeds = [agents.gossipAddress('a')];
-  // Both, as the agent that joins knows the other one first.
+  // Wait for both, because the joining agent learns of its peer before the peer learns of it.
   const others = ['a', 'b'].map((node) => agents.cluster(node, { seeds }));
   for (const other of others) await untilAlive(other, ['a', 'b']);
   const cluster = agents.cluster('c', { seeds });
@@ -156,7 +156,7 @@ test('a listener that throws does not stop later views, and a node that closes i
   expect(alive(a)).toEqual(['a', 'b']);
 });
 
-test('members with invalid names or tags are refused, and all others are listed', async () => {
+test('members with invalid names or tags are rejected, and all others are listed', async () => {
   const good = {
     v: '1',
     role: 'backend',
@@ -188,11 +188,11 @@ test('members with invalid names or tags are refused, and all others are listed'
   // a may have joined b before b had its tags.
   await until('the tags of a and b', () => tagsOf(a, 'a') && tagsOf(a, 'b'));
 
-  const refusals = (a.view()?.members ?? []).map((one) => [
+  const rejections = (a.view()?.members ?? []).map((one) => [
     one.name,
     'refused' in one ? one.refused : 'fine',
   ]);
-  expect(refusals).toEqual([
+  expect(rejections).toEqual([
     [expect.stringMatching(/^%6En+%[0-9a-f]{8}$/), expect.stringContaining('name')],
     ['%7D%7D%7B%7B%20%2F%2E%2E%2F%0A%22', expect.stringContaining('name')],
     ['a', 'fine'],

@@ -4,11 +4,11 @@ import { inject } from 'vitest';
 export interface Promises {
   /** Megabytes (10^6 bytes), shared layers included. Default: the parent's. */
   readonly atMostMb?: number;
-  /** Added to the parent's. */
+  /** The s6 services that the image adds to its parent's. */
   readonly services?: readonly string[];
   /** Variables that the tests start a container with; added to the parent's. */
   readonly env?: Readonly<Record<string, string>>;
-  /** Warnings in the log that are no faults; added to the parent's. */
+  /** Harmless warnings in the log, in addition to the parent's. */
   readonly expectedWarnings?: RegExp;
 }
 
@@ -29,7 +29,7 @@ const inherited: Promises[] = await Promise.all(
 export const promised = {
   atMostMb: inherited.findLast(({ atMostMb }) => atMostMb !== undefined)?.atMostMb,
   services: inherited.flatMap(({ services = [] }) => services),
-  /** Those that the image adds to its parent. */
+  /** The s6 services that the image does not inherit. */
   ownServices: inherited.at(-1)?.services ?? [],
   env: Object.assign({}, ...inherited.map(({ env }) => env)) as Readonly<Record<string, string>>,
   expectedWarnings: inherited.flatMap(({ expectedWarnings = [] }) => expectedWarnings),

@@ -3,6 +3,6 @@ import type { Promises } from './promised.ts';
 export default {
   atMostMb: 220,
   services: ['handler', 'serf'],
-  // The agent sometimes logs its own end.
+  // The agent sometimes logs a warning about its own shutdown.
   expectedWarnings: /^serf: .*\[WARN\] agent: Serf shutdown detected, quitting$/,
 } satisfies Promises;

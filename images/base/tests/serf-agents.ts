@@ -51,7 +51,7 @@ export class SerfAgents {
     ]);
     const container = await stage.run({
       image: IMAGE,
-      // s6 keeps its state beside the services.
+      // s6 writes its state to the service directories, which belong to root.
       user: '0',
       cmd: ['s6-svscan', SCANDIR],
       ports: services.map((_, index) => FIRST_RPC_PORT + index),
@@ -70,18 +70,18 @@ export class SerfAgents {
     return { host: '127.0.0.1', port, authKey: RPC_AUTH };
   }
 
-  /** Resolves when the agent answers. */
+  /** Resolves when the agents respond. */
   async start(...services: string[]): Promise<void> {
     for (const service of services) await this.#control('-u', service);
     for (const service of services) {
-      const client = await until(`the agent ${service} to answer`, () =>
+      const client = await until(`the agent ${service} to respond`, () =>
         SerfClient.connect(this.rpc(service)),
       );
       await client.close();
     }
   }
 
-  /** Stops the agent by SIGINT, as an image does: it leaves the cluster. */
+  /** Stops the agent with SIGINT, as a node does, so that it leaves the cluster. */
   async leave(service: string): Promise<void> {
     await this.#control('-Oi', service);
   }

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { type Configured, testRoleImage } from './test-role/image.ts';
 import { startReport, statuses } from './test-role/reports.ts';
 
-// Everything that has a meaning to execline, xargs, a shell or the service's own script.
+// Characters and words that are special to execline, xargs, a shell or the service's own script.
 const special = fc.constantFrom(...'\\$}{"\'` #*\n\t-=;|&é', 'path', 'words', 'directory', `\${path}`, '\\$');
 const configured: Configured = {
   args: [
@@ -52,7 +52,7 @@ describe('a container with several services', () => {
       ...own,
       'discovery.type': 'single-node',
       PWD: '/',
-      // The image's user has none of its own.
+      // The image's user has no home directory.
       HOME: '/run/rollcall/home',
       ...configured.environment,
     });
@@ -114,7 +114,7 @@ describe('a container with several services', () => {
 });
 
 describe('a service that does not stop', () => {
-  it('is killed after the limit from a variable, and the container exits with 70', async () => {
+  it('is killed after the timeout from a variable, and the container exits with 70', async () => {
     const container = await stage.run({
       image,
       env: { ...AMPLE_TIME, TEST_IGNORES_TERM: 'stubborn', TEST_STOP_SECONDS: '0' },
@@ -139,7 +139,7 @@ describe('a command line in a variable', () => {
     expect((await startReport(container, 'from-variable')).args).toEqual(['a "b', 'c d']);
   });
 
-  it('ends the container with 78 when a quote is not closed', async () => {
+  it('stops the container with 78 when a quote is not closed', async () => {
     const container = await stage.run({ image, env: { TEST_COMMAND: `node "server.js` } });
     expect(await container.waitForExit()).toBe(78);
     expect(await container.logs()).toContain('TEST_COMMAND cannot be split into words');
@@ -166,7 +166,7 @@ describe('a command line in a variable', () => {
       ['', ['/usr/bin/node', '/opt/test/service.js', 'by default']],
       [' \n\t ', ['/usr/bin/node', '/opt/test/service.js', 'by default']],
     ])('%j', async (line, words) => {
-      // What is run prints the words that follow it.
+      // The command prints its arguments.
       const isBlank = line.trim() === '';
       const { stdout } = await container.exec([
         ...['env', 'PATH=/opt/rollcall/bin', `TEST_COMMAND=${isBlank ? line : `${PRINT_LINE} ${line}`}`],

@@ -30,11 +30,11 @@ async function evaluate(expression: string, scandir = '/run/rollcall/scandir'): 
     '--eval',
     `import { Supervisor } from '/opt/rollcall/node_modules/@rollcall/supervision/dist/index.js';
      const services = new Supervisor('${scandir}');
-     const answer = await (async () => ${expression})().catch((error) => error.name === 'SupervisionError' ? error.code : error.name);
-     process.stdout.write(JSON.stringify({ answer }));`,
+     const result = await (async () => ${expression})().catch((error) => error.name === 'SupervisionError' ? error.code : error.name);
+     process.stdout.write(JSON.stringify({ result }));`,
   ]);
   expect(stderr).toBe('');
-  return JSON.parse(stdout).answer;
+  return JSON.parse(stdout).result;
 }
 
 it('reports the status of each service', async () => {
@@ -101,7 +101,7 @@ it('reports the changes of a service', async () => {
   expect(
     await evaluate(`{
       const { readdirSync } = await import('node:fs');
-      // One is the handler's.
+      // One listener belongs to the handler.
       const listeners = () => readdirSync('/run/rollcall/scandir/configured/event').length;
       const until = async (holds) => {
         while (!holds()) await new Promise((resolve) => setTimeout(resolve, 5));

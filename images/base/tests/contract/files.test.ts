@@ -17,7 +17,7 @@ describe(`${image} with a read-only root file system`, () => {
     for (const directory of directories) expect(output).toContain(`--tmpfs ${directory}`);
   });
 
-  it('is healthy with these options, and ends in order', async () => {
+  it('is healthy with these options, and shuts down gracefully', async () => {
     const tmpfs = Object.fromEntries(directories.map((directory) => [directory, '']));
     const container = await containers.start({ readOnly: true, tmpfs, healthCheck: { everySeconds: 1 } });
     await until('the container to be healthy', () => container.health(), {

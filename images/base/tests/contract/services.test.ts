@@ -30,7 +30,7 @@ describe(`${image}, run by any user`, () => {
     expect(logs.indexOf('Gracefully shutting down')).toBeGreaterThan(drained);
     const linesOf = (text: string) => text.split('\n').filter((line) => line !== '');
     expect(linesOf(logs).filter(isUnexpected)).toEqual([]);
-    // A user's app writes what it likes, alone on stdout.
+    // stdout is reserved for the user's app, whose lines can have any format.
     const own = linesOf(promised.services.includes('app') ? stderr : logs);
     expect(own.filter((line) => serviceOf(line) === undefined)).toEqual([]);
   });

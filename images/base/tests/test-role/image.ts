@@ -34,7 +34,7 @@ export async function testRoleImage(stage: Stage, configured: Configured): Promi
   return stage.id;
 }
 
-/** A call of the Engine API that the client has and its types lack. */
+/** A dockerode method that its type definitions lack. */
 interface Committable {
   commit(options: { readonly repo: string; readonly changes: string }): Promise<unknown>;
 }

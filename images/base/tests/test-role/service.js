@@ -1,4 +1,5 @@
-// Logs its arguments, directory and environment, then runs until SIGTERM. The one named in TEST_IGNORES_TERM goes on.
+// Logs its arguments, directory and environment, then runs until SIGTERM. The service named in
+// TEST_IGNORES_TERM ignores that signal.
 const args = process.argv.slice(2);
 setInterval(() => {}, 1000);
 process.on('SIGTERM', () => {
