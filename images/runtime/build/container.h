@@ -1,14 +1,19 @@
-/* What /init and in-container have in common. */
+/* Definitions shared by /init and in-container. */
 #ifndef CONTAINER_H
 #define CONTAINER_H
 
-/* Where the runtime's own programs are: first in its PATH, and never in the app's. */
+/*
+ * The runtime's executables. This directory is first in the runtime's PATH and is never added to the app's.
+ */
 #define PROGRAMS "/opt/rollcall/bin"
-/* As of execve(3) where PATH is unset. */
+/* The search path to use if PATH is unset. */
 #define DEFAULT_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
-/* Before the names of the container's variables that are kept from the runtime's own processes. No shell makes such names. */
+/*
+ * The prefix that hides a container variable from the runtime's own processes. Shells cannot create such
+ * names, so they do not collide.
+ */
 #define KEPT ".app."
-/* The container's working directory. */
+/* The variable that preserves the container's working directory. */
 #define KEPT_DIRECTORY ".app.."
 
 #endif

@@ -65,7 +65,7 @@ static const char *find_program(const char *name) {
   return NULL;
 }
 
-/* The beginning of a program that is a script, or an empty text. */
+/* Returns the beginning of the program if it is a script, or an empty string otherwise. */
 static const char *read_script(const char *name) {
   enum { LENGTH = 8192 };
   const char *path = find_program(name);

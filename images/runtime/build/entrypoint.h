@@ -2,7 +2,7 @@
 #ifndef ENTRYPOINT_H
 #define ENTRYPOINT_H
 
-/* The command of `docker run IMAGE COMMAND`, after the image's ENTRYPOINT where that applies. */
+/* Prepends the image's ENTRYPOINT, if it applies, to the command of `docker run IMAGE COMMAND`. */
 char **with_entrypoint(char **command);
 
 /* Does the same for the command line in ROLLCALL_COMMAND, by changing the variable. */

@@ -1,21 +1,21 @@
 /*
  * in-container [-d DIRECTORY] [-v VARIABLE] [-f FILE] [-p VARIABLE=PORT] [-n DESCRIPTOR] WORD...
  *
- * Becomes a command that is not the runtime's own, as if the container had been started with it: with the environment and
- * the working directory that the container was given, and nothing open but stdin, stdout and stderr.
+ * Executes a command as if the container had been started with it: with the container's original environment
+ * and working directory, and with only stdin, stdout and stderr open.
  *
- * -d  runs it in another directory
- * -v  the command line is in this variable, unless that is unset or blank
- * -f  the words are in this file, each ended by a NUL, unless there is none; then PWD is as it was given, too
- * -p  PORT is the number in this variable, or where that is unset or empty, this one; unless the container has a PORT
+ * -d  runs the command in this directory
+ * -v  reads the command line from this variable, unless it is unset or blank
+ * -f  otherwise reads NUL-terminated arguments from this file, if it exists, and then leaves PWD unchanged
+ * -p  sets PORT from this variable, or to the default if it is unset or empty; an existing PORT is kept
  * -n  leaves this file descriptor open
  *
- * A command line is split as xargs does it:
+ * A command line is split by the rules of xargs:
  * https://pubs.opengroup.org/onlinepubs/9799919799/utilities/xargs.html
- * - blanks and newlines separate words;
- * - everything between two ' or two " on one line is kept as it is, backslashes and the other quote included;
- * - a backslash outside quotes keeps the next character as it is;
- * - nothing else has a meaning: no variables, no patterns, no operators.
+ * - whitespace separates words;
+ * - text between two ' or two " on one line is literal, including backslashes and the other quote;
+ * - a backslash outside quotes escapes the next character;
+ * - nothing else is special: there are no variables, globs or operators.
  */
 #define _GNU_SOURCE
 #include <errno.h>
@@ -78,8 +78,8 @@ static char **read_words(const char *path) {
   return words[0] ? words : NULL;
 }
 
-/* Ends the container: the service is one of a scan directory, and runs in its own. */
-static int refuse(const char *variable, const char *why) {
+/* Stops the container. The working directory is still the service directory, inside the scan directory. */
+static int reject(const char *variable, const char *why) {
   printf("%s %s\n", variable, why);
   fflush(stdout);
   pid_t child = fork();
@@ -93,7 +93,7 @@ static int refuse(const char *variable, const char *why) {
 
 static int begins(const char *text, const char *with) { return !strncmp(text, with, strlen(with)); }
 
-/* Whether a kept variable was set anew since: for the service alone. */
+/* Whether the service's own environment overrides a hidden variable. */
 static int is_set_anew(const char *variable) {
   size_t length = strcspn(variable, "=") + 1;
   for (char **each = environ; *each; each++) {
@@ -102,7 +102,7 @@ static int is_set_anew(const char *variable) {
   return 0;
 }
 
-/* Takes out what the runtime has of its own, and gives back what it has kept. */
+/* Removes the runtime's own variables, and restores those that /init has hidden. */
 static void restore_environment(void) {
   size_t length = 0, count = 0;
   while (environ[length]) length++;
@@ -123,11 +123,14 @@ static void set_port(char *given) {
   *fallback++ = '\0';
   const char *port = getenv(given);
   if (!port || !port[0]) port = fallback;
-  /* Any other text tells that there is none. */
+  /* A non-numeric value means that the app has no port. */
   if (port[strspn(port, "0123456789")] == '\0') setenv("PORT", port, 0);
 }
 
-/* By the kernel itself: glibc's posix_spawn leaves two signals ignored that its signal() refuses to touch. */
+/*
+ * Uses the raw system call, because glibc's posix_spawn leaves two signals ignored that signal() cannot
+ * reset.
+ */
 static void reset_signals(void) {
   const unsigned long by_default[4] = {0};
   sigset_t none;
@@ -153,11 +156,11 @@ int main(int argc, char **argv) {
   char **given = NULL;
   if (line && line[strspn(line, " \t\n\v\f\r")] != '\0') {
     command = split(strdup(line));
-    if (!command) return refuse(variable, "cannot be split into words: close each quote on the line where it opens");
+    if (!command) return reject(variable, "cannot be split into words: close each quote on the line where it opens");
   } else if (file && (given = read_words(file))) {
     command = given;
   }
-  if (!command[0]) return refuse(variable ? variable : "in-container", "is not set, and there is no default command");
+  if (!command[0]) return reject(variable ? variable : "in-container", "is not set, and there is no default command");
   const char *own = getenv(KEPT_DIRECTORY);
   if (!directory) directory = own ? own : "/";
   if (chdir(directory) != 0) {

@@ -1,8 +1,9 @@
 /*
- * The first process of a container: makes room for this start of it, then becomes s6-svscan, which runs the services.
- * With a command (docker run IMAGE sh) it becomes that instead.
+ * The container's first process. It prepares the runtime directories, then executes s6-svscan, which runs the
+ * services. If it is given a command (docker run IMAGE sh), it executes that instead.
  *
- * Static, so that it runs in any image: one without a shell, with another C library, or with an LD_PRELOAD for its app.
+ * It is statically linked so that it runs in any image, including one with no shell, another C library, or an
+ * LD_PRELOAD for its app.
  */
 #define _GNU_SOURCE
 #include <dirent.h>
@@ -30,7 +31,7 @@
 #define COLLECT "/opt/rollcall/node_modules/@rollcall/handler/dist/collect.js"
 #define EXPLAIN_AFTER_SECONDS 3
 
-/* As of sysexits.h. */
+/* Exit codes from sysexits.h, and the shell's 126 and 127. */
 enum { USAGE = 64, OS_ERROR = 71, CANNOT_CREATE = 73, BAD_CONFIGURATION = 78, NOT_FOUND = 127, NOT_EXECUTABLE = 126 };
 
 extern char **environ;
@@ -77,7 +78,9 @@ static void each_entry(const char *directory, void (*visit)(const char *path, co
   closedir(entries);
 }
 
-/* Where services write, a line each in the files of WRITES: each image adds one with the places of its own services. */
+/*
+ * The directories that services write to. Each image adds a file to WRITES that lists its own, one per line.
+ */
 static char *places[64];
 static int place_count;
 
@@ -109,14 +112,14 @@ static void make_places(void) {
 
 static void erase(const char *path, const char *name) {
   (void)name;
-  /* The app's own. */
+  /* Keep the home directory, which belongs to the app. */
   if (!strcmp(path, HOME)) return;
   if (unlink(path) == 0 || errno == ENOENT) return;
   each_entry(path, erase);
   if (rmdir(path) != 0) fail(path);
 }
 
-/* Links, as what is mounted at /run often forbids to execute files (Docker's --tmpfs does). */
+/* Creates symlinks instead of copies, because /run is often mounted noexec, as with Docker's --tmpfs. */
 static void link_to_built(const char *path, const char *name) {
   (void)name;
   char link[PATH_MAX];
@@ -131,16 +134,19 @@ static void link_to_built(const char *path, const char *name) {
   each_entry(path, link_to_built);
 }
 
-/* What a former run of this container left is stale: names, keys, pipes, the state of services. */
+/* Also removes stale state from the container's previous run: names, keys, pipes and service state. */
 static void make_scandir(void) {
   mkdir(RUN, 0700);
   each_entry(RUN, erase);
-  /* Fails where the directory came with the image, open to any user: what is secret in it has a mode of its own. */
+  /*
+   * This fails if the image provides a world-writable directory owned by another user. Secret files in it
+   * have their own restrictive modes.
+   */
   chmod(RUN, 0700);
   link_to_built(BUILT_SCANDIR, "");
 }
 
-/* Otherwise a service is down until the handler has prepared the node. */
+/* Lets a service start without waiting for the handler to prepare the node. */
 static void start_at_once(const char *service) {
   char path[PATH_MAX];
   snprintf(path, sizeof path, SCANDIR "/%s/down", service);
@@ -158,7 +164,7 @@ static void provide_home(void) {
 }
 
 static int is_kept(const char *variable) {
-  /* What the loader and Node would take from an app that brings its own allocator, tracer or debugger. */
+  /* The runtime's loader and Node.js must not pick up the app's custom allocator, tracer or debugger. */
   return !strncmp(variable, "LD_", 3) || !strncmp(variable, "PATH=", 5) || !strncmp(variable, "PWD=", 4) ||
          !strncmp(variable, "GLIBC_TUNABLES=", 15) || !strncmp(variable, "NODE_", 5);
 }
@@ -169,7 +175,9 @@ static char *joined(const char *first, const char *second) {
   return both;
 }
 
-/* The runtime's own environment: the container's, but for what is kept for the app. */
+/*
+ * Builds the runtime's environment from the container's, hiding the app's variables behind the KEPT prefix.
+ */
 static void keep_environment(void) {
   size_t count = 0;
   while (environ[count]) count++;
@@ -197,8 +205,8 @@ static void run(char **command) {
 }
 
 /*
- * Ctrl-C on a terminal ends each process in its foreground, s6's own included, and all services with them. So the one in
- * the foreground is another, which takes it for what it is: a wish to stop.
+ * Ctrl-C signals the terminal's entire foreground process group, which would kill s6's processes and with
+ * them all services. So a separate process takes the foreground and turns Ctrl-C into a graceful shutdown.
  */
 static void guard_terminal(void) {
   pid_t first = getpid();
@@ -277,7 +285,7 @@ int main(int count, char **words) {
   add_entrypoint_to_app();
   require_startable();
 
-  /* A first process gets no signal that it does not catch: without this, a stop at this early time would be lost. */
+  /* PID 1 ignores signals that it does not handle, so an early stop request would otherwise be lost. */
   signal(SIGTERM, end);
   signal(SIGINT, end);
   signal(SIGQUIT, end);
@@ -286,7 +294,7 @@ int main(int count, char **words) {
   each_service_at_once(PLAIN, start_at_once);
   provide_home();
   keep_environment();
-  /* What collects the services' lines is there before the first of them. */
+  /* Set up log collection before any service can write a line. */
   const char *collector = getenv("ROLLCALL_SYSLOG");
   if (collector && collector[0] != '\0') run((char *[]){PROGRAMS "/node", COLLECT, NULL});
   guard_terminal();

@@ -1,6 +1,6 @@
 /*
- * Whether a node's configuration is valid beyond doubt. The handler alone judges it, but takes some 100 ms to begin with
- * that: what would have to be explained, or waited for, is left to it.
+ * Checks whether a node's configuration is certainly valid. The handler does the authoritative validation,
+ * but it takes some 100 ms to start. Any case that needs an error message or a wait is left to the handler.
  */
 #define _GNU_SOURCE
 #include <arpa/inet.h>
@@ -22,7 +22,9 @@ static int is_allowed(const regex_t *allowed, const char *variable) {
   return regexec(allowed, variable, 0, NULL, 0) == 0;
 }
 
-/* Node refuses these names in small letters, too. */
+/*
+ * The prefix is matched case-insensitively, because the handler also rejects lower-case forms of these names.
+ */
 static int are_variables_plain(const regex_t *allowed) {
   for (char **each = environ; *each; each++) {
     if (!strncasecmp(*each, "ROLLCALL_", 9) && !is_allowed(allowed, *each)) return 0;
@@ -49,7 +51,7 @@ static int is_key_file_plain(const regex_t *allowed) {
   return is_allowed(allowed, variable);
 }
 
-/* With more than one address, the node waits until it knows at which of them the others are. */
+/* With several addresses, the node must wait until it knows which network the cluster uses. */
 static int has_one_address(void) {
   struct ifaddrs *all;
   int count = 0;
@@ -61,7 +63,7 @@ static int has_one_address(void) {
   return count == 1;
 }
 
-/* In a network that other containers are in, too, a node may have it. */
+/* In a shared network namespace, another node may already be using the port. */
 static int is_gossip_port_free(void) {
   const char *port = getenv("ROLLCALL_GOSSIP_PORT");
   struct sockaddr_in any = {.sin_family = AF_INET, .sin_port = htons(port ? atoi(port) : DEFAULT_GOSSIP_PORT)};

@@ -2,8 +2,8 @@
 #define PLAIN_H
 
 /*
- * Calls `start` with each service that may start before the handler has read the configuration: none, unless that is valid
- * beyond doubt. The file says which, and is described in packages/handler/src/plain.ts.
+ * If the configuration is certainly valid, calls `start` for each service that may start before the handler
+ * has read it. `file` lists those services; packages/handler/src/plain.ts describes its format.
  */
 void each_service_at_once(const char *file, void (*start)(const char *service));
 

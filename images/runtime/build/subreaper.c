@@ -16,7 +16,7 @@
 
 int main(int argc, char **argv) {
   (void)argc;
-  /* Some emulators lack it. The service can still run. */
+  /* Some emulators do not support subreapers. The service can still run. */
   if (prctl(PR_SET_CHILD_SUBREAPER, 1) != 0) perror("s6-supervise: cannot track the processes of a service");
   execv(SUPERVISOR, argv);
   perror(SUPERVISOR);
