@@ -2,10 +2,11 @@ import { findCommand } from './commands/index.ts';
 import { commandName } from './commands/parser/command.ts';
 import { parseCommandLine } from './commands/parser/parse.ts';
 import { runCommand } from './commands/parser/run.ts';
+import { Suggestions } from './commands/parser/suggestions.ts';
 import type { Host } from './host.ts';
 import { CliError, CommandExit, EXIT } from './model/errors.ts';
 import { clearLine } from './output/terminal-progress.ts';
-import { asTyped, createPaint } from './output/text.ts';
+import { createPaint } from './output/text.ts';
 
 /**
  * Runs `rollcall` with the given command-line arguments.
@@ -13,17 +14,23 @@ import { asTyped, createPaint } from './output/text.ts';
  * @returns the exit code; errors have been written to `host.stderr`
  */
 export async function rollcall(words: readonly string[], host: Host): Promise<number> {
+  const suggestions = new Suggestions(words);
   try {
     const parsed = await parseCommandLine(words, host);
-    if (parsed) await runCommand(parsed, host);
+    if (parsed) await runCommand(parsed, host, suggestions);
     return EXIT.done;
   } catch (error) {
-    return error instanceof CommandExit ? error.exitCode : report(error, words, host);
+    return error instanceof CommandExit ? error.exitCode : report(error, words, host, suggestions);
   }
 }
 
 /** Writes an error to stderr. @returns the exit code */
-export function report(error: unknown, [first]: readonly string[], { stderr }: Pick<Host, 'stderr'>): number {
+export function report(
+  error: unknown,
+  words: readonly string[],
+  { stderr }: Pick<Host, 'stderr'>,
+  suggestions = new Suggestions(words),
+): number {
   const paint = createPaint(stderr);
   clearLine(stderr);
   if (!(error instanceof CliError)) {
@@ -33,10 +40,11 @@ export function report(error: unknown, [first]: readonly string[], { stderr }: P
   }
   const { message, code, advice, exitCode } = error;
   if (message === '') return exitCode;
-  const command = findCommand(first);
+  const command = findCommand(words[0]);
   const help = command ? `rollcall ${commandName(command)} --help` : 'rollcall --help';
   const lines = code === 'USAGE' ? [...advice, `See \`${help}\`.`] : advice;
   stderr.write(`${paint('red', 'rollcall:')} ${message} ${paint('gray', `[${code}]`)}\n`);
-  for (const line of lines) stderr.write(`  ${asTyped(line)}\n`);
+  // Indented lines quote another program's output.
+  for (const line of lines) stderr.write(`  ${line.startsWith(' ') ? line : suggestions.rewrite(line)}\n`);
   return exitCode;
 }

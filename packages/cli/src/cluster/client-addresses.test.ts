@@ -42,7 +42,5 @@ it.each([
 });
 
 it('warns about a balancer that was created without the IPv6 network', async () => {
-  expect(await warnings('Docker 27', '::', ['blue'])).toEqual([
-    expect.stringContaining('rollcall up --cluster blue'),
-  ]);
+  expect(await warnings('Docker 27', '::', ['blue'])).toEqual([expect.stringContaining('`rollcall up`')]);
 });

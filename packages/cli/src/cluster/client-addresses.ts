@@ -1,5 +1,4 @@
 import type { EnginePlatform } from '../engine/engine.ts';
-import { clusterFlag } from '../model/flags.ts';
 import { acceptsRemoteIpv6, ipv6NetworkName, isLoopback } from '../model/networks.ts';
 import type { Cluster } from './cluster.ts';
 
@@ -22,7 +21,7 @@ export async function clientAddressWarnings({
   if (ipv6.some(({ networks }) => !networks.includes(ipv6NetworkName(name)))) {
     warnings.push(
       `the balancers have no IPv6 network, which hides the addresses of IPv6 clients. ${CONSEQUENCE} ` +
-        `Run \`rollcall up${clusterFlag(name)}\` to recreate the balancers with one.`,
+        'Run `rollcall up` to recreate the balancers with one.',
     );
   }
   if (ipv6.length > 0 && !platform.hasIpv6Nat) {

@@ -1,7 +1,7 @@
 import { didYouMean } from '../model/closest.ts';
 import { displayName, type FoundContainer, liveBalancers } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
-import { clusterFlag, serviceFlag } from '../model/flags.ts';
+import { serviceFlag } from '../model/flags.ts';
 import { clusterNames } from '../model/labels.ts';
 import { newestNode, serviceNames, type TemplateContainer } from '../model/nodes.ts';
 import type { Cluster } from './cluster.ts';
@@ -21,7 +21,7 @@ export async function requireCluster(cluster: Cluster): Promise<Cluster> {
 export function clusterAbsent(cluster: Cluster): CliError {
   const { name, engine } = cluster;
   return new CliError('CLUSTER_ABSENT', `there is no cluster "${name}" on the engine at ${engine.host}`, {
-    advice: [...otherClusters(cluster), `Start it with \`rollcall up${clusterFlag(name)}\`.`],
+    advice: [...otherClusters(cluster), 'Start it with `rollcall up`.'],
   });
 }
 
@@ -59,12 +59,11 @@ export function findTemplate({ name, containers }: Cluster, service: string): Te
   const model = newestNode(containers, service);
   if (model) return model;
   const services = serviceNames(containers);
-  const flags = `${serviceFlag(service)}${clusterFlag(name)}`;
   const problem = `the cluster "${name}" has no nodes for the service "${service}"`;
   throw new CliError('SERVICE_UNKNOWN', `${problem}${didYouMean(service, services)}`, {
     advice: [
       ...(services.length > 0 ? [`Services: ${services.join(', ')}. Choose one with --service.`] : []),
-      `Create the service with \`rollcall up${flags}\`. To change an added container, use \`rollcall add\`.`,
+      `Create the service with \`rollcall up${serviceFlag(service)}\`. To change an added container, use \`rollcall add\`.`,
     ],
   });
 }
@@ -77,6 +76,6 @@ export function findTemplate({ name, containers }: Cluster, service: string): Te
 export function requireBalancer({ name, containers }: Cluster): void {
   if (liveBalancers(containers).length > 0) return;
   throw new CliError('NODE_DOWN', `the cluster "${name}" has no running balancer`, {
-    advice: `Start one with \`rollcall up${clusterFlag(name)}\`.`,
+    advice: 'Start one with `rollcall up`.',
   });
 }

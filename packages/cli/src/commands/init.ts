@@ -5,7 +5,7 @@ import { initAppFile } from '../deploy/init/init.ts';
 import { remainingProblems } from '../deploy/init/remaining-problems.ts';
 import { CliError } from '../model/errors.ts';
 import { NO_PORT } from '../model/service-variables.ts';
-import { asTyped, createPaint, list } from '../output/text.ts';
+import { createPaint, list } from '../output/text.ts';
 import { clusterOptions, routes, target } from './options/common-options.ts';
 import { onOrOff, single } from './options/options.ts';
 import { defineCommand } from './parser/command.ts';
@@ -65,7 +65,6 @@ export const init = defineCommand({
     for (const warning of warnings) progress.warn(warning);
     const problems = await remainingProblems(values.file, host);
     stdout.write(list('Left to change before you deploy:', problems, createPaint(stdout)));
-    const deploy = ['rollcall deploy', ...values.file.map((each) => `-f ${each}`)].join(' ');
-    stdout.write(asTyped(`Next, review ${file} and run \`${deploy}\`.\n`));
+    stdout.write(`Next, review ${file} and run \`rollcall deploy\`.\n`);
   },
 });

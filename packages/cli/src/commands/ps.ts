@@ -1,8 +1,7 @@
 import { clientAddressWarnings } from '../cluster/client-addresses.ts';
 import { otherClusters } from '../cluster/lookup.ts';
-import { clusterFlag } from '../model/flags.ts';
 import { overviewText } from '../output/overview-text.ts';
-import { asTyped, createPaint } from '../output/text.ts';
+import { createPaint } from '../output/text.ts';
 import { openCluster } from './open-cluster.ts';
 import { clusterOptions, json } from './options/common-options.ts';
 import { defineCommand } from './parser/command.ts';
@@ -30,12 +29,12 @@ export const ps = defineCommand({
     const found = await orchestrator.read();
     const overview = await orchestrator.status(found);
     const { name } = found;
-    if (asJson) stdout.write(`${JSON.stringify(overview, undefined, 2)}\n`);
+    if (asJson) host.printJson(overview);
     else if (overview.nodes.length > 0)
       stdout.write(overviewText(overview, new Date(), createPaint(stdout), found.engine.host));
     else {
-      const start = `Start it with \`rollcall up${clusterFlag(name)}\`.`;
-      stderr.write(asTyped([`there is no cluster "${name}"`, ...otherClusters(found), start, ''].join('\n')));
+      const start = 'Start it with `rollcall up`.';
+      stderr.write([`there is no cluster "${name}"`, ...otherClusters(found), start, ''].join('\n'));
     }
     for (const warning of await clientAddressWarnings(found)) progress.warn(warning);
   },

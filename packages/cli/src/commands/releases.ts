@@ -23,7 +23,7 @@ export const releases = defineCommand({
     const found = await requireCluster(await (await openCluster(values, host)).read());
     const { releases: all, current } = await History.read(found);
     const lines = all.map((release) => releaseLine(release, current));
-    if (values.json) stdout.write(`${JSON.stringify(lines, undefined, 2)}\n`);
+    if (values.json) host.printJson(lines);
     else if (lines.length > 0) stdout.write(releasesText(lines, createPaint(stdout)));
     else stderr.write(`${found.name} has no releases yet; the next deploy records one\n`);
     if (current && !runsRelease(serviceContainers(found), current, 'backend')) {

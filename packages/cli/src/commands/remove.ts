@@ -25,7 +25,7 @@ export const remove = defineCommand({
     const app = sidecar.spec?.app;
     if (!app) {
       throw new CliError('USAGE', `${node} was not added with \`rollcall add\``, {
-        advice: 'Use `rollcall scale` to remove nodes, or `rollcall up --balancers` to remove balancers.',
+        advice: 'Use `rollcall scale N` to remove nodes, or `rollcall up --balancers N` to remove balancers.',
       });
     }
     await removeContainer(sidecar, 'app removed from the cluster', await createContext(found, host));

@@ -4,7 +4,7 @@ import { versionNotes } from '../cluster/versions.ts';
 import { upgradedCluster } from '../deploy/desired/upgraded.ts';
 import { VERSION } from '../model/version.ts';
 import { resultText } from '../output/result-text.ts';
-import { asTyped, createPaint, list } from '../output/text.ts';
+import { createPaint, list } from '../output/text.ts';
 import { openCluster } from './open-cluster.ts';
 import { clusterOptions, rolloutOptions } from './options/common-options.ts';
 import { defineCommand } from './parser/command.ts';
@@ -38,7 +38,7 @@ export const upgrade = defineCommand({
     host.stdout.write(
       resultText(headline, await orchestrator.status(), ['ps'], paint, { engineHost: now.engine.host }),
     );
-    const notes = (await versionNotes(await withUnmanagedNodes(now), VERSION)).map(asTyped);
+    const notes = await versionNotes(await withUnmanagedNodes(now), VERSION);
     if (notes.length > 0) host.stdout.write(`\n${list('Not upgraded', notes, paint)}`);
   },
 });

@@ -18,7 +18,6 @@ import { describeProblem } from '../cluster/overview/problem.ts';
 import { type ServiceLine, serviceLines } from '../cluster/overview/services.ts';
 import { requireAnyNodes } from '../cluster/unmanaged.ts';
 import { notReady } from '../deploy/readiness/not-ready.ts';
-import type { Host } from '../host.ts';
 import { displayName, type FoundContainer, isLive, liveBalancers } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
 import { isAddress, reportOn, reportText, urlOf } from '../output/address-text.ts';
@@ -27,7 +26,7 @@ import { table } from '../output/text.ts';
 import { openCluster } from './open-cluster.ts';
 import { clusterOptions, json } from './options/common-options.ts';
 import { required, single } from './options/options.ts';
-import { defineCommand } from './parser/command.ts';
+import { type CommandHost, defineCommand } from './parser/command.ts';
 
 const nodeOrUrl = single({
   description: 'Name of a node, or a URL such as https://shop.example.com/cart or /cart',
@@ -70,17 +69,20 @@ export const why = defineCommand({
     if (story.length === 0) findNode(found, node);
     const now = await currentState(node, container, balancers, found);
     const service = serviceOf(node, container, balancers);
-    host.stdout.write(
-      asJson
-        ? `${JSON.stringify({ node, service: service ?? null, story, now }, undefined, 2)}\n`
-        : historyText(story, service, now),
-    );
+    if (asJson) host.printJson({ node, service: service ?? null, story, now });
+    else host.stdout.write(historyText(story, service, now));
   },
 });
 
-async function explainUrl(address: string, found: Cluster, asJson: boolean, { stdout }: Host): Promise<void> {
+async function explainUrl(
+  address: string,
+  found: Cluster,
+  asJson: boolean,
+  host: CommandHost,
+): Promise<void> {
   const report = await reportFor(address, found);
-  stdout.write(asJson ? `${JSON.stringify(report, undefined, 2)}\n` : reportText(report));
+  if (asJson) host.printJson(report);
+  else host.stdout.write(reportText(report));
 }
 
 /** @throws CliError `NODE_DOWN` if no balancer responds */

@@ -33,7 +33,7 @@ export function engineError(host: string, what: string, error: unknown): CliErro
   }
   // The host had the address when the balancer was created, and has since moved to another network.
   const advice = /cannot assign requested address/i.test(words)
-    ? 'The host does not have that address. Choose another with `rollcall up --bind` or `--stats-bind`.'
+    ? 'The host does not have that address. Choose another with `rollcall up --bind ADDRESS` or `--stats-bind ADDRESS`.'
     : [];
   return new CliError('ENGINE_FAILED', `the engine could not ${what}: ${words}`, { advice, cause: error });
 }

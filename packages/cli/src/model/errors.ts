@@ -50,7 +50,7 @@ export type CliErrorCode = keyof typeof EXIT_CODES;
 export class CliError extends Error {
   override readonly name = 'CliError';
   readonly code: CliErrorCode;
-  /** The lines that explain what to do; may be empty. */
+  /** The lines that explain what to do; may be empty. Lines that quote a log are indented, and printed verbatim. */
   readonly advice: readonly string[];
 
   /** @param message one sentence without a period that states what failed, where and why */

@@ -38,10 +38,10 @@ localhost  Rollcall local CA, 365 days left
 });
 
 it('says how to trust certificates of the balancer itself', () => {
-  expect(trustNote({ hosts, cluster: 'shop' }, (_, text) => text)).toContain(
-    'rollcall exec --cluster shop ha -- cat /run/rollcall/local-ca.pem > local-ca.pem`',
+  expect(trustNote({ hosts }, (_, text) => text)).toContain(
+    'rollcall exec ha -- cat /run/rollcall/local-ca.pem > local-ca.pem`',
   );
-  expect(trustNote({ hosts: hosts.slice(0, 3), cluster: 'shop' }, (_, text) => text)).toBe('');
+  expect(trustNote({ hosts: hosts.slice(0, 3) }, (_, text) => text)).toBe('');
 });
 
 it('shows the certificate for the other key type', () => {

@@ -4,8 +4,7 @@ import type { HostStatus } from '@rollcall/haproxy-handler';
 import type { HostLine } from '../cluster/overview/hosts.ts';
 import type { Overview } from '../cluster/overview/overview.ts';
 import { counted } from '../model/counted.ts';
-import { clusterFlag } from '../model/flags.ts';
-import { asTyped, COMMAND, list, type Paint, table } from './text.ts';
+import { list, type Paint, table } from './text.ts';
 
 const DAY_MS = 86_400_000;
 /** In a balancer's container. */
@@ -25,11 +24,11 @@ export function certificatesTable(hosts: readonly HostLine[], now: Date): string
 }
 
 /** Explains how to trust the certificates of the local CA. */
-export function trustNote({ cluster, hosts }: Pick<Overview, 'cluster' | 'hosts'>, paint: Paint): string {
+export function trustNote({ hosts }: Pick<Overview, 'hosts'>, paint: Paint): string {
   const lines = hosts.flatMap(({ host, seenBy }) => {
     const [balancer] = Object.entries(seenBy).find(([, status]) => status?.certificate?.isLocal) ?? [];
     if (balancer === undefined) return [];
-    const save = `${COMMAND} exec${clusterFlag(cluster)} ${balancer} -- cat ${LOCAL_ROOT_FILE} > local-ca.pem`;
+    const save = `rollcall exec ${balancer} -- cat ${LOCAL_ROOT_FILE} > local-ca.pem`;
     return [`${host}: \`${save}\`, then import that file as a trusted CA in your browser or system`];
   });
   return list('Issued by the local CA, which browsers do not trust yet', lines, paint);
@@ -53,7 +52,7 @@ function hostText(status: HostStatus | null, now: Date): string {
     ...(problem === undefined ? [] : [problem]),
     ...(nextTryAt === undefined ? [] : [`next attempt ${until(nextTryAt, now)}`]),
   ];
-  return asTyped(parts.join('; '));
+  return parts.join('; ');
 }
 
 function timeLeft(expiresAt: string, now: Date): string {

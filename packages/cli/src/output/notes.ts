@@ -3,24 +3,21 @@
 import { isIP } from 'node:net';
 import type { Overview } from '../cluster/overview/overview.ts';
 import type { Published } from '../model/container.ts';
-import { clusterFlag } from '../model/flags.ts';
 import { isLoopback } from '../model/networks.ts';
-import { asTyped, list, type Paint } from './text.ts';
+import { list, type Paint } from './text.ts';
 
 /** Lists rejected routes and settings, and unpublished ports. */
 export function routeNotes(
-  { cluster, refusedRoutes, refusedSettings, unpublished }: Overview,
+  { refusedRoutes, refusedSettings, unpublished }: Overview,
   paint: Paint,
 ): string[] {
   const refused = refusedRoutes.map(
     ({ by, service, route, reason }) => `${route} for ${service} (at ${by}): it ${reason}`,
   );
   const closed = unpublished.map(({ balancer, service, port }) => {
-    const command = `\`rollcall up --publish ${port}${clusterFlag(cluster)}\``;
+    const command = `\`rollcall up --publish ${port}\``;
     const problem = "it is unreachable from outside the cluster's network";
-    return asTyped(
-      `${port} for ${service} (at ${balancer}): ${problem}; ${command} publishes it and recreates the balancers`,
-    );
+    return `${port} for ${service} (at ${balancer}): ${problem}; ${command} publishes it and recreates the balancers`;
   });
   return [
     list('Rejected routes', refused, paint),
@@ -33,13 +30,13 @@ export function routeNotes(
  * Ports that are published more widely than intended. Older releases accepted any text as an address, and published the
  * stats page on the same address as the site.
  */
-export function exposureNotes({ cluster, nodes }: Overview, paint: Paint): string {
+export function exposureNotes({ nodes }: Overview, paint: Paint): string {
   const lines = nodes.flatMap(({ node, container }) => {
     const problem = container?.published && findExposure(container.published);
     if (!problem) return [];
     const { what, option } = problem;
-    const command = `\`rollcall up ${option} 127.0.0.1${clusterFlag(cluster)}\``;
-    return [asTyped(`${node}: ${what}; ${command} closes it and recreates the balancers`)];
+    const command = `\`rollcall up ${option} 127.0.0.1\``;
+    return [`${node}: ${what}; ${command} closes it and recreates the balancers`];
   });
   return list('Exposed ports', lines, paint);
 }

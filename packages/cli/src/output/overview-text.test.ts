@@ -3,7 +3,6 @@ import type { ReadStatus } from '../cluster/node-status.ts';
 import { buildOverview, type Observations } from '../cluster/overview/overview.ts';
 import { foundBalancer, foundContainer } from '../model/test-containers.ts';
 import { overviewText, routesText } from './overview-text.ts';
-import { COMMAND } from './text.ts';
 
 function status(node: string, more: Partial<ReadStatus> = {}): ReadStatus {
   return { node, boot: 'b1', role: 'backend', phase: 'running', members: [], roleStatus: null, ...more };
@@ -163,7 +162,7 @@ Rejected routes
   / for shop (at ha): it is held by web
 
 Unpublished ports
-  5432 for db (at ha): it is unreachable from outside the cluster's network; \`${COMMAND} up --publish 5432 --cluster blue\` publishes it and recreates the balancers
+  5432 for db (at ha): it is unreachable from outside the cluster's network; \`rollcall up --publish 5432\` publishes it and recreates the balancers
 `,
     );
   });
@@ -195,9 +194,9 @@ it('shows services without nodes, and nodes that were started by hand', () => {
     `BALANCER  CONTAINER  IMAGE             AGE    ADDRESSES
 ha        running    rollcall/haproxy  1 min  -
 
-SERVICE api  /api  (no nodes: \`${COMMAND} down --service api --cluster blue\` removes the service)
+SERVICE api  /api  (no nodes: \`rollcall down --service api\` removes the service)
 
-SERVICE shop  no route  (no nodes: \`${COMMAND} scale 1 --service shop --cluster blue\` starts one, \`${COMMAND} down --service shop --cluster blue\` removes the service)
+SERVICE shop  no route  (no nodes: \`rollcall scale 1 --service shop\` starts one, \`rollcall down --service shop\` removes the service)
 NODE   CONTAINER    IMAGE     AGE    AT ha
 shop1  placeholder  my-app:1  1 min  -
 

@@ -1,14 +1,14 @@
 import type { NodeLine, Overview } from '../cluster/overview/overview.ts';
 import type { ServiceLine } from '../cluster/overview/services.ts';
 import { displayName } from '../model/container.ts';
-import { clusterFlag, serviceFlag } from '../model/flags.ts';
+import { serviceFlag } from '../model/flags.ts';
 import { shortImage } from '../model/release-name.ts';
 import { serverName } from '../model/server-name.ts';
 import { DEFAULT_SERVICE, routesVariable } from '../model/service-variables.ts';
 import { certificatesTable, sameOrEach, trustNote } from './certificates.ts';
 import { routeNotes } from './notes.ts';
 import { balancerAddresses } from './result-text.ts';
-import { age, asTyped, type Color, list, type Paint, table } from './text.ts';
+import { age, type Color, list, type Paint, table } from './text.ts';
 
 const NOTHING = '-';
 
@@ -23,7 +23,7 @@ export function overviewText(overview: Overview, now: Date, paint: Paint, engine
     : services.map((service) => {
         const own = nodes.filter((node) => node.service === service.service);
         const hint = own.every(({ container }) => container?.isMemory)
-          ? emptyHint(service, overview, own.length > 0)
+          ? emptyHint(service, own.length > 0)
           : '';
         const title = `${paint('cyan', `SERVICE ${service.service}`)}  ${routesText(service.routes)}${service.inMaintenance ? paint('yellow', '  in maintenance') : ''}${hint}`;
         return `${title}\n${own.length > 0 ? nodesTable(own, titles, now, paint) : ''}`;
@@ -33,7 +33,7 @@ export function overviewText(overview: Overview, now: Date, paint: Paint, engine
   const problemLines = [
     ...(overview.swarm ?? []).flatMap((host) => host.problems.map((problem) => `${host.name}: ${problem}`)),
     ...problems.map(({ node, problem }) => `${titles.get(node)}: ${problem}`),
-  ].map(asTyped);
+  ];
   const parts = [
     hostsTable(overview, paint),
     containersTable('BALANCER', balancers, now, paint, ['ADDRESSES'], (line) => [
@@ -62,11 +62,10 @@ function isPlain({ services, refusedRoutes }: Overview): boolean {
 }
 
 /** Suggests commands for a service without nodes, which only a placeholder or a balancer still knows. */
-function emptyHint({ service }: ServiceLine, { cluster }: Overview, hasPlaceholder: boolean): string {
-  const flags = `${serviceFlag(service)}${clusterFlag(cluster)}`;
-  const another = hasPlaceholder ? `\`rollcall scale 1${flags}\` starts one, ` : '';
-  const gone = `\`rollcall down --service ${service}${clusterFlag(cluster)}\` removes the service`;
-  return asTyped(`  (no nodes: ${another}${gone})`);
+function emptyHint({ service }: ServiceLine, hasPlaceholder: boolean): string {
+  const another = hasPlaceholder ? `\`rollcall scale 1${serviceFlag(service)}\` starts one, ` : '';
+  const gone = `\`rollcall down --service ${service}\` removes the service`;
+  return `  (no nodes: ${another}${gone})`;
 }
 
 /** The routes of a service: once when all balancers agree, else for each of them. */

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { ContainerLine, Overview } from '../cluster/overview/overview.ts';
 import type { Published } from '../model/container.ts';
 import { addressesText, requestFor, resultText } from './result-text.ts';
-import { COMMAND, type Paint } from './text.ts';
+import type { Paint } from './text.ts';
 
 const published: Published = {
   bind: '0.0.0.0',
@@ -58,9 +58,9 @@ it('says how each service is reached, and what needs attention', () => {
 Next steps:
   nc 127.0.0.1 5433
   curl -H "Host: shop.example" http://127.0.0.1:8080/
-  ${COMMAND} ps --cluster blue
-  ${COMMAND} scale 4 --service shop --cluster blue
-  ${COMMAND} --help
+  rollcall ps
+  rollcall scale 4 --service shop
+  rollcall --help
 
 Rejected routes
   / for shop (at ha): it is held by web

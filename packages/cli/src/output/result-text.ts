@@ -2,11 +2,10 @@ import { isIP } from 'node:net';
 import { INTERNAL_ROUTE, tcpPortOf } from '@rollcall/membership';
 import type { NodeLine, Overview } from '../cluster/overview/overview.ts';
 import { type Published, statsAddress } from '../model/container.ts';
-import { clusterFlag } from '../model/flags.ts';
 import { serverName } from '../model/server-name.ts';
 import { certificatesTable, trustNote } from './certificates.ts';
 import { exposureNotes, routeNotes } from './notes.ts';
-import { COMMAND, type Paint } from './text.ts';
+import type { Paint } from './text.ts';
 
 /**
  * What `up` and `add` print at the end: where the cluster is reached, what to try next, and what needs attention.
@@ -27,16 +26,12 @@ export function resultText(
     const text = balancerAddresses(line, overview, server);
     return text === undefined ? [] : [`${line.node.padEnd(8)}  ${text}`];
   });
-  const flag = clusterFlag(overview.cluster);
-  const commands = [
-    ...sampleRequests(overview, service, server),
-    ...next.map((each) => `${COMMAND} ${each}${flag}`),
-  ];
+  const commands = [...sampleRequests(overview, service, server), ...next.map((each) => `rollcall ${each}`)];
   const indented = (lines: readonly string[]) => lines.map((line) => `  ${line}\n`).join('');
   return [
     `${headline}\n`,
     indented(addresses),
-    `Next steps:\n${indented([...commands, `${COMMAND} --help`])}`,
+    `Next steps:\n${indented([...commands, 'rollcall --help'])}`,
     ...routeNotes(overview, paint),
     exposureNotes(overview, paint),
     certificatesTable(overview.hosts, new Date()),

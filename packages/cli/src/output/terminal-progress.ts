@@ -14,12 +14,15 @@ export function clearLine(output: Output): void {
 /** Prints one line for each completed action. On a terminal, the current wait is a single line that updates in place. */
 export class TerminalProgress implements Progress {
   readonly #output: Output;
+  readonly #rewrite: (text: string) => string;
   readonly #startedAt = performance.now();
   /** Concurrent waits, such as transfers to several hosts, report in turns. */
   readonly #awaited = new Set<string>();
 
-  constructor(output: Output) {
+  /** @param rewrite completes the commands that a warning suggests */
+  constructor(output: Output, rewrite: (text: string) => string = asTyped) {
     this.#output = output;
+    this.#rewrite = rewrite;
   }
 
   done(node: string, what: string): void {
@@ -39,7 +42,7 @@ export class TerminalProgress implements Progress {
   }
 
   warn(message: string): void {
-    this.print(`${createPaint(this.#output)('yellow', 'Warning:')} ${asTyped(message)}\n`);
+    this.print(`${createPaint(this.#output)('yellow', 'Warning:')} ${this.#rewrite(message)}\n`);
   }
 
   waiting(what: string, live = what): void {

@@ -17,9 +17,24 @@ export function createPaint(output: Output): Paint {
 /** The command with which the user runs this program, such as `npx rollcall`. */
 export const COMMAND = commandName(process.env, fileURLToPath(import.meta.url));
 
-/** Rewrites each `rollcall …` in a text to the command that the user has to type. */
-export function asTyped(text: string): string {
-  return text.replaceAll('`rollcall ', `\`${COMMAND} `);
+/** A suggested command is in backticks, or alone on a line that is indented by two spaces. */
+const SUGGESTION = /(?<=`)rollcall [^`\n]+(?=`)|(?<=^ {2})rollcall \S.*/gm;
+
+/**
+ * Rewrites each `rollcall …` in a text to the command that the user has to type.
+ *
+ * @param extraOptions returns the options to add, given the words between `rollcall` and any `--`
+ */
+export function asTyped(
+  text: string,
+  extraOptions: (words: readonly string[]) => string[] = () => [],
+): string {
+  return text.replaceAll(SUGGESTION, (suggestion) => {
+    const [, ...words] = suggestion.split(' ');
+    const end = words.includes('--') ? words.indexOf('--') : words.length;
+    const own = words.slice(0, end);
+    return [COMMAND, ...own, ...extraOptions(own), ...words.slice(end)].join(' ');
+  });
 }
 
 /** Lines under a heading; empty when there are none. */

@@ -3,9 +3,15 @@ import type { Host } from '../../host.ts';
 import type { Progress } from '../../model/progress.ts';
 import type { Options, ValuesOf } from '../options/options.ts';
 
-/** The host, and the progress display that all layers share during one command. */
+/**
+ * The host, and the progress display that all layers share during one command. Its outputs add the options that select
+ * the cluster to every suggested command, so messages leave them out.
+ */
 export interface CommandHost extends Host {
   readonly progress: Progress;
+  printJson(value: unknown): void;
+  /** Directs suggested commands to a project that Compose manages. */
+  useComposeProject(name: string): void;
   /** Holds a cluster's lock until the command finishes. It does nothing for a dry run or a read-only command. */
   lock(engine: Engine, cluster: string): Promise<void>;
 }
@@ -22,6 +28,8 @@ export interface Command<O extends Options = Options> {
   readonly examples: readonly (readonly [comment: string, commandLine: string])[];
   /** Whether it changes the cluster and therefore holds the cluster's lock. */
   readonly locks: boolean;
+  /** It prints the user's own text, such as logs, which must not be rewritten. */
+  readonly isVerbatim?: true;
   /** @throws CliError for every failure that the user can act on */
   run(values: ValuesOf<O>, host: CommandHost): Promise<void>;
 }
@@ -41,4 +49,10 @@ export function trailingOption({ options }: Pick<Command, 'options'>): string | 
 
 export function positionalNames({ usage }: Pick<Command, 'usage'>): string[] {
   return [...usage.matchAll(/[<[]([a-z-]+)(?:\.\.)?[>\]]/g)].map(([, name]) => name ?? '');
+}
+
+/** Returns the options that are written as `--NAME`. */
+export function namedOptions(command: Pick<Command, 'usage' | 'options'>): Options {
+  const unnamed = [...positionalNames(command), trailingOption(command)];
+  return Object.fromEntries(Object.entries(command.options).filter(([name]) => !unnamed.includes(name)));
 }

@@ -5,9 +5,11 @@ import type { Host } from '../../host.ts';
 import { cleanUpImages } from '../../images/retention/clean-up.ts';
 import { CliError } from '../../model/errors.ts';
 import { Interruption } from '../../model/interruption.ts';
+import { rewritingOutput } from '../../output/stream.ts';
 import { TerminalProgress } from '../../output/terminal-progress.ts';
-import { commandName } from './command.ts';
+import { type Command, type CommandHost, commandName } from './command.ts';
 import type { ParsedCommand } from './parse.ts';
+import type { Suggestions } from './suggestions.ts';
 
 /**
  * After an interruption, pending engine calls get this long to finish, so that the next command does not find a
@@ -21,10 +23,15 @@ const SETTLE_MS = 10_000;
  *
  * @throws CliError also `INTERRUPTED`
  */
-export async function runCommand({ command, values }: ParsedCommand, host: Host): Promise<void> {
-  const progress = new TerminalProgress(host.stderr);
+export async function runCommand(
+  { command, values }: ParsedCommand,
+  processHost: Host,
+  suggestions: Suggestions,
+): Promise<void> {
+  const host = createCommandHost(command, processHost, suggestions);
+  const { progress } = host;
   if (!command.locks || isDryRun(values)) {
-    const running = command.run(values, { ...host, progress, lock: async () => undefined });
+    const running = command.run(values, { ...host, lock: async () => undefined });
     await untilInterrupted(running, host.signal, () => new CliError('INTERRUPTED', ''));
     return;
   }
@@ -38,7 +45,7 @@ export async function runCommand({ command, values }: ParsedCommand, host: Host)
     const { lost: taken } = lock;
     taken.addEventListener('abort', () => lost.abort(taken.reason), { once: true });
   };
-  const running = command.run(values, { ...host, progress, signal, lock: takeLock });
+  const running = command.run(values, { ...host, signal, lock: takeLock });
   try {
     await untilInterrupted(running, signal, interruptedChange);
   } catch (error) {
@@ -53,6 +60,25 @@ export async function runCommand({ command, values }: ParsedCommand, host: Host)
       await lock?.release();
     }
   }
+}
+
+function createCommandHost(
+  { isVerbatim }: Command,
+  host: Host,
+  suggestions: Suggestions,
+): Omit<CommandHost, 'lock'> {
+  const { stdout, stderr } = host;
+  const rewrite = (text: string) => suggestions.rewrite(text);
+  // Strings are rewritten before they are serialized, because a file name may need escaping.
+  const replacer = (_key: string, value: unknown) => (typeof value === 'string' ? rewrite(value) : value);
+  return {
+    ...host,
+    stdout: isVerbatim ? stdout : rewritingOutput(stdout, rewrite),
+    stderr: isVerbatim ? stderr : rewritingOutput(stderr, rewrite),
+    progress: new TerminalProgress(stderr, rewrite),
+    printJson: (value) => stdout.write(`${JSON.stringify(value, replacer, 2)}\n`),
+    useComposeProject: (name) => suggestions.useComposeProject(name),
+  };
 }
 
 async function untilInterrupted(

@@ -3,7 +3,7 @@
 import { didYouMean } from '../../model/closest.ts';
 import { CliError } from '../../model/errors.ts';
 import { commands } from '../index.ts';
-import { type Command, commandName, positionalNames, trailingOption } from './command.ts';
+import { type Command, commandName, namedOptions, trailingOption } from './command.ts';
 
 /** Maps the commands of similar tools to their equivalents in `rollcall`. */
 const SYNONYMS: ReadonlyMap<string, readonly string[]> = new Map([
@@ -107,6 +107,5 @@ export function usageError(
 }
 
 function optionNames(command: Command): string[] {
-  const unnamed = [...positionalNames(command), trailingOption(command)];
-  return [...Object.keys(command.options).filter((name) => !unnamed.includes(name)), 'help', 'version'];
+  return [...Object.keys(namedOptions(command)), 'help', 'version'];
 }

@@ -30,6 +30,7 @@ const REPORT_TIMEOUT_MS = 10_000;
 interface ComposeHost extends Pick<DeployContext, 'progress' | 'signal'> {
   connect(): Promise<Engine>;
   lock(engine: Engine, cluster: string): Promise<void>;
+  useComposeProject(name: string): void;
 }
 
 export interface ComposeDeploy {
@@ -58,6 +59,7 @@ export async function deployComposed(options: ComposeDeploy, host: ComposeHost):
   const definition = parseProject(await compose.run(config, options.project));
   const name = options.project ?? definition.name;
   const engine = await host.connect();
+  host.useComposeProject(name);
   await host.lock(engine, name);
   const readProject = readerWithUnmanagedNodes({ name, engine });
   const read = async () => withSharedBalancers(await readProject());

@@ -139,7 +139,10 @@ export class Compose {
     }
     const [code] = await once(child, 'close').catch(({ message }: Error) => [void tail.push(message)]);
     this.#signal.throwIfAborted();
-    if (code !== 0) throw new CliError('BUILD_FAILED', `the build of ${service} failed`, { advice: tail });
+    if (code !== 0)
+      throw new CliError('BUILD_FAILED', `the build of ${service} failed`, {
+        advice: tail.map((line) => `  ${line}`),
+      });
   }
 
   #command(words: readonly string[], project: string | undefined): [file: string, args: string[]] {
