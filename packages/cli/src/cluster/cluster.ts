@@ -7,6 +7,8 @@ import { clusterContainers, plainContainers } from '../model/labels.ts';
 export interface Cluster {
   readonly name: string;
   readonly engine: Engine;
+  /** An app file describes the cluster. */
+  readonly hasAppFile?: boolean;
   /** The nodes of the cluster. */
   readonly containers: readonly FoundContainer[];
   /** All containers on the engine. */

@@ -21,8 +21,16 @@ export async function requireCluster(cluster: Cluster): Promise<Cluster> {
 export function clusterAbsent(cluster: Cluster): CliError {
   const { name, engine } = cluster;
   return new CliError('CLUSTER_ABSENT', `there is no cluster "${name}" on the engine at ${engine.host}`, {
-    advice: [...otherClusters(cluster), 'Start it with `rollcall up`.'],
+    advice: absentClusterAdvice(cluster),
   });
+}
+
+export function absentClusterAdvice(cluster: Cluster): string[] {
+  return [...otherClusters(cluster), `Start it with \`${clusterStartCommand(cluster)}\`.`];
+}
+
+function clusterStartCommand({ hasAppFile }: Cluster): string {
+  return hasAppFile ? 'rollcall deploy' : 'rollcall up';
 }
 
 export function otherClusters({ all }: Cluster): string[] {
@@ -73,9 +81,10 @@ export function findTemplate({ name, containers }: Cluster, service: string): Te
  *
  * @throws CliError `NODE_DOWN`
  */
-export function requireBalancer({ name, containers }: Cluster): void {
+export function requireBalancer(cluster: Cluster): void {
+  const { name, containers } = cluster;
   if (liveBalancers(containers).length > 0) return;
   throw new CliError('NODE_DOWN', `the cluster "${name}" has no running balancer`, {
-    advice: 'Start one with `rollcall up`.',
+    advice: `Start one with \`${clusterStartCommand(cluster)}\`.`,
   });
 }

@@ -29,7 +29,7 @@ export async function deployFile(
   const app = await readApp(project, options.cluster, progress);
   const loaded = { app, project, contents: await readFileContents(app, project) };
   const { swarm: settings } = app.cluster;
-  const location = { name: app.name, host: app.cluster.host || undefined };
+  const location = { name: app.name, host: app.cluster.host || undefined, isFromFile: true };
   const { engine, orchestrator } = await connectToOrchestrator(location, host, settings !== undefined);
   const { swarm } = orchestrator;
   if (!engine.isLocal) await rejectLocalMounts(app, project);

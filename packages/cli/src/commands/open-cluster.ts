@@ -34,11 +34,11 @@ export async function openClusterAt(location: ClusterLocation, host: CommandHost
  * @throws CliError `SWARM_UNFIT`
  */
 export async function connectToOrchestrator(
-  location: Pick<ClusterLocation, 'name' | 'host'>,
+  location: Pick<ClusterLocation, 'name' | 'host' | 'isFromFile'>,
   host: CommandHost,
   wantsSwarm?: boolean,
 ): Promise<{ engine: Engine; orchestrator: Orchestrator }> {
-  const { name } = location;
+  const { name, isFromFile: hasAppFile } = location;
   const engine = await connectToCluster(location, host);
   const { labels } = (await engine.network(name)) ?? {};
   const isSwarm = labels?.[CLUSTER_LABEL] === name ? MANAGER_LABEL in labels : wantsSwarm;
@@ -48,7 +48,8 @@ export async function connectToOrchestrator(
       : 'on one host, but the file has the swarm key';
     throw new CliError('SWARM_UNFIT', `the cluster "${name}" runs ${conflict}`, { advice: RECREATE_ADVICE });
   }
-  if (!isSwarm) return { engine, orchestrator: new SingleHostOrchestrator(engine, name, host) };
+  if (!isSwarm)
+    return { engine, orchestrator: new SingleHostOrchestrator(engine, name, host, { hasAppFile }) };
   const [{ connectToSwarm }, { SwarmOrchestrator }] = await Promise.all([
     import('../engine/swarm/connect.ts'),
     import('../deploy/swarm/orchestrator.ts'),

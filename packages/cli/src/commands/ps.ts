@@ -1,5 +1,5 @@
 import { clientAddressWarnings } from '../cluster/client-addresses.ts';
-import { otherClusters } from '../cluster/lookup.ts';
+import { absentClusterAdvice } from '../cluster/lookup.ts';
 import { overviewText } from '../output/overview-text.ts';
 import { createPaint } from '../output/text.ts';
 import { openCluster } from './open-cluster.ts';
@@ -28,14 +28,10 @@ export const ps = defineCommand({
     const orchestrator = await openCluster(values, host);
     const found = await orchestrator.read();
     const overview = await orchestrator.status(found);
-    const { name } = found;
     if (asJson) host.printJson(overview);
     else if (overview.nodes.length > 0)
       stdout.write(overviewText(overview, new Date(), createPaint(stdout), found.engine.host));
-    else {
-      const start = 'Start it with `rollcall up`.';
-      stderr.write([`there is no cluster "${name}"`, ...otherClusters(found), start, ''].join('\n'));
-    }
+    else stderr.write([`there is no cluster "${found.name}"`, ...absentClusterAdvice(found), ''].join('\n'));
     for (const warning of await clientAddressWarnings(found)) progress.warn(warning);
   },
 });

@@ -27,17 +27,19 @@ type Session = Pick<DeployContext, 'progress' | 'signal'>;
 export class SingleHostOrchestrator implements Orchestrator {
   readonly swarm: SwarmOperations | undefined = undefined;
   readonly #cluster: Pick<Cluster, 'name' | 'engine'>;
+  readonly #hasAppFile: boolean;
   readonly #session: Session;
   readonly #readAll: () => Promise<Cluster>;
 
-  constructor(engine: Engine, name: string, session: Session) {
+  constructor(engine: Engine, name: string, session: Session, { hasAppFile = false } = {}) {
     this.#cluster = { name, engine };
+    this.#hasAppFile = hasAppFile;
     this.#session = session;
     this.#readAll = readerWithUnmanagedNodes(this.#cluster);
   }
 
   async read(): Promise<Cluster> {
-    return await readCluster(this.#cluster);
+    return { ...(await readCluster(this.#cluster)), hasAppFile: this.#hasAppFile };
   }
 
   async apply(desired: DesiredCluster, current: Cluster, options: ApplyOptions): Promise<boolean> {

@@ -47,7 +47,7 @@ export class SwarmOrchestrator extends SingleHostOrchestrator implements SwarmOp
   readonly #images: ImageDelivery;
 
   constructor(engine: SwarmEngine, session: Session) {
-    super(engine, engine.api.cluster, session);
+    super(engine, engine.api.cluster, session, { hasAppFile: true });
     this.#engine = engine;
     this.#session = session;
     this.#hosts = new HostEngines(engine);

@@ -1,0 +1,38 @@
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { report } from '../cli.ts';
+import { Project } from '../deploy/app/file/project.ts';
+import type { Engine } from '../engine/engine.ts';
+import { parseCommandLine } from './parser/parse.ts';
+import { runCommand } from './parser/run.ts';
+import { Suggestions } from './parser/suggestions.ts';
+import { recordingHost } from './test-host.ts';
+
+const read = vi.fn(async () => ({ document: { name: 'shop', services: { web: {} } } }));
+
+beforeEach(() => {
+  read.mockClear();
+  vi.spyOn(Project, 'find').mockResolvedValue({ read, reject: () => undefined } as unknown as Project);
+});
+afterEach(() => void vi.restoreAllMocks());
+
+/** Runs a command without its lock, by default on an empty engine. @returns its output */
+async function run(line: string, overrides: Partial<Engine> = {}): Promise<string> {
+  const nothing = async () => undefined;
+  const engine = { containers: async () => [], network: nothing, imageId: nothing, ...overrides } as Engine;
+  const host = recordingHost({ connect: async () => engine });
+  const words = line.split(' ');
+  const { command, values } = (await parseCommandLine(words, host)) ?? expect.unreachable();
+  await runCommand({ command: { ...command, locks: false }, values }, host, new Suggestions(words)).catch(
+    (error) => report(error, words, host),
+  );
+  return host.text();
+}
+
+it.each(['ps', 'logs', 'rollback'])(
+  '`%s` suggests the command that starts a missing cluster',
+  async (name) => {
+    expect(await run(`${name} --file staging.yaml`)).toContain('rollcall deploy --file staging.yaml`');
+    vi.mocked(Project.find).mockResolvedValue(undefined);
+    expect(await run(`${name} -c blue`)).toContain('rollcall up --cluster blue`');
+  },
+);
