@@ -36,3 +36,16 @@ it.each(['ps', 'logs', 'rollback'])(
     expect(await run(`${name} -c blue`)).toContain('rollcall up --cluster blue`');
   },
 );
+
+it('`deploy` rejects a service in place of an image, and reads the file once', async () => {
+  expect(await run('deploy web')).toMatch(/"web" is a service in the Compose file.*rollcall deploy`/s);
+  expect(read).toHaveBeenCalledOnce();
+});
+
+it.each([
+  ['deploy web', 'sha256:1'],
+  ['deploy web:latest', undefined],
+  ['deploy web --service web', undefined],
+])('`%s` accepts the image (ID on the engine: %s) and looks for the cluster', async (line, id) => {
+  expect(await run(line, { imageId: async () => id })).toContain('[CLUSTER_ABSENT]');
+});

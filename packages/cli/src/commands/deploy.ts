@@ -1,7 +1,9 @@
 import { findTemplate, requireBalancer, requireCluster } from '../cluster/lookup.ts';
 import { Project } from '../deploy/app/file/project.ts';
+import { locateCluster } from '../deploy/app/locate.ts';
 import { deployComposed } from '../deploy/compose/deploy.ts';
 import { applyAsRelease } from '../deploy/releases/apply.ts';
+import type { Engine } from '../engine/engine.ts';
 import { nodeImage } from '../images/wrap/node-image.ts';
 import { type FoundContainer, isLive } from '../model/container.ts';
 import { counted } from '../model/counted.ts';
@@ -9,7 +11,7 @@ import { CliError } from '../model/errors.ts';
 import { currentPrefix, groupBySlot, serviceNodes } from '../model/nodes.ts';
 import { DEFAULT_SERVICE } from '../model/service-variables.ts';
 import { deployFile } from './deploy-file.ts';
-import { openCluster } from './open-cluster.ts';
+import { openClusterAt } from './open-cluster.ts';
 import {
   batchSize,
   clusterOptions,
@@ -80,8 +82,11 @@ export const deploy = defineCommand({
     }
     const { service = DEFAULT_SERVICE, 'at-a-time': atATime } = values;
     if (imageName === undefined) return await deployFile(await requireProject(values, host), values, host);
-    const orchestrator = await openCluster(values, host);
-    const found = await requireCluster(await orchestrator.read());
+    const location = await locateCluster({ cluster: values.cluster, files: file }, host);
+    const orchestrator = await openClusterAt(location, host);
+    const found = await orchestrator.read();
+    if (values.service === undefined) await rejectServiceAsImage(imageName, location.services, found.engine);
+    await requireCluster(found);
     requireBalancer(found);
     const { spec } = findTemplate(found, service);
     const { engine, containers } = found;
@@ -120,7 +125,26 @@ async function requireProject(
     advice:
       service === undefined
         ? 'To deploy without one, you need a Compose file with x-rollcall. `rollcall init` writes it.'
-        : [],
+        : 'To deploy the Compose file, omit --service. Only the services that changed are replaced.',
+  });
+}
+
+/**
+ * `docker compose up web` takes a service. Here, the same word would pull an unrelated image from Docker Hub.
+ *
+ * @throws CliError `USAGE` for the name of a service, unless the engine has an image with that name
+ */
+async function rejectServiceAsImage(
+  name: string,
+  services: readonly string[],
+  engine: Engine,
+): Promise<void> {
+  if (!services.includes(name) || (await engine.imageId(name)) !== undefined) return;
+  throw new CliError('USAGE', `"${name}" is a service in the Compose file, but \`deploy\` expects an image`, {
+    advice: [
+      'Run `rollcall deploy`, which replaces only the services that changed.',
+      `To pull an image with that name, add its tag, as in ${name}:latest.`,
+    ],
   });
 }
 

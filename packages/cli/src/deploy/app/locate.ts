@@ -14,6 +14,14 @@ export interface ClusterLocation {
   /** The engine's address; undefined for the engine that `docker` uses. */
   readonly host: string | undefined;
   readonly isFromFile: boolean;
+  /** The names of the services in the app file. */
+  readonly services: readonly string[];
+}
+
+interface Identity {
+  readonly name: string;
+  readonly host: unknown;
+  readonly services: readonly string[];
 }
 
 /**
@@ -28,19 +36,25 @@ export async function locateCluster(
 ): Promise<ClusterLocation> {
   const project = await Project.find(files, session);
   if (!project) {
-    if (files.length === 0) return { name: cluster ?? DEFAULT_CLUSTER, host: undefined, isFromFile: false };
+    if (files.length === 0)
+      return { name: cluster ?? DEFAULT_CLUSTER, host: undefined, isFromFile: false, services: [] };
     throw new CliError('USAGE', `--file has no effect, because ${files.join(', ')} has no ${EXTENSION}`, {
       advice: 'Select a cluster that Compose manages with --cluster PROJECT.',
     });
   }
-  const { name, host } = await readIdentity(project);
+  const { name, host, services } = await readIdentity(project);
   const parsed = v.safeParse(engineHost, host);
   project.reject(issueProblems(parsed.issues ?? [], [EXTENSION, 'host']));
-  return { name: cluster ?? name, host: (parsed.success && parsed.output) || undefined, isFromFile: true };
+  return {
+    name: cluster ?? name,
+    host: (parsed.success && parsed.output) || undefined,
+    isFromFile: true,
+    services,
+  };
 }
 
 /** Another machine may lack the variables and env files that only the services need. */
-async function readIdentity(project: Project): Promise<{ name: string; host: unknown }> {
+async function readIdentity(project: Project): Promise<Identity> {
   try {
     return identityOf((await project.read()).document);
   } catch (error) {
@@ -50,11 +64,12 @@ async function readIdentity(project: Project): Promise<{ name: string; host: unk
   }
 }
 
-function identityOf(document: unknown): { name: string; host: unknown } {
+function identityOf(document: unknown): Identity {
   const extension = extensionOf(document);
   const entries = Object.entries(mappingAt(extension));
   return {
     name: String(mappingAt(document)['name'] ?? ''),
     host: entries.find(([key]) => key.toLowerCase() === 'host')?.[1] ?? '',
+    services: Object.keys(mappingAt(mappingAt(document)['services'])),
   };
 }
