@@ -1,7 +1,10 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { report } from '../cli.ts';
 import { Project } from '../deploy/app/file/project.ts';
+import { SingleHostOrchestrator } from '../deploy/single-host.ts';
 import type { Engine } from '../engine/engine.ts';
+import { containerLabels } from '../model/labels.ts';
+import { engineContainer } from '../model/test-containers.ts';
 import { parseCommandLine } from './parser/parse.ts';
 import { runCommand } from './parser/run.ts';
 import { Suggestions } from './parser/suggestions.ts';
@@ -49,3 +52,20 @@ it.each([
 ])('`%s` accepts the image (ID on the engine: %s) and looks for the cluster', async (line, id) => {
   expect(await run(line, { imageId: async () => id })).toContain('[CLUSTER_ABSENT]');
 });
+
+it.each([true, false])(
+  '`scale` warns if the next deploy reverts it (from a file: %s)',
+  async (isFromFile) => {
+    vi.spyOn(SingleHostOrchestrator.prototype, 'apply').mockResolvedValue(true);
+    const spec = { image: 'shop', env: {}, service: 'web', ...(isFromFile && { isFromFile }) };
+    const containers = async () => [
+      engineContainer('shop-ha', {
+        labels: containerLabels('shop', { node: 'ha', role: 'balancer', spec: { image: 'ha', env: {} } }),
+      }),
+      engineContainer('shop-s1', { labels: containerLabels('shop', { node: 's1', role: 'backend', spec }) }),
+    ];
+    const text = await run('scale 3', { containers });
+    expect(text).toContain('shop now has 3 web nodes');
+    expect(text.includes('To keep 3, set deploy.replicas')).toBe(isFromFile);
+  },
+);

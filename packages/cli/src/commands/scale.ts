@@ -15,6 +15,7 @@ export const scale = defineCommand({
     'New nodes are copies of the newest node. Nodes with the highest numbers are drained and removed first, ' +
       "and their volumes are kept. At 0 nodes, a stopped placeholder container keeps the service's image, " +
       'environment and volumes.',
+    'If a Compose file defines the service, the next `rollcall deploy` restores the number of nodes in that file.',
   ],
   options: {
     nodes: required(integer({ description: 'Number of nodes', min: 0, max: MAX_NODES })),
@@ -39,5 +40,11 @@ export const scale = defineCommand({
     const isChanged = await orchestrator.apply({ services: [desired] }, found, values);
     const verb = isChanged ? 'now has' : 'has';
     host.stdout.write(`${found.name} ${verb} ${counted(count, `${service} node`)}\n`);
+    if (spec.isFromFile) {
+      host.progress.warn(
+        `a Compose file defines ${service}, so the next \`rollcall deploy\` restores the number of nodes in that file. ` +
+          `To keep ${count}, set deploy.replicas there.`,
+      );
+    }
   },
 });
