@@ -36,7 +36,7 @@ it('a TCP service has its own port, which is published with the first balancer',
   const raw = ['--service', 'raw', '--route', `tcp:${cluster.tcp}`, '--nodes', '1'];
   const output = await cluster.up(...raw, '--stats-bind', '127.0.0.2');
   expect(output).toContain(
-    `http://127.0.0.1:${cluster.http}/  stats page http://127.0.0.2:${cluster.stats}/`,
+    `http://127.0.0.1:${cluster.http}/  dashboard http://127.0.0.2:${cluster.stats}/rollcall`,
   );
   expect(await request(`http://127.0.0.2:${cluster.stats}/`)).toMatchObject({ status: 200 });
   expect(output).toContain(`tcp:${cluster.tcp} at 127.0.0.1:${cluster.tcp}`);

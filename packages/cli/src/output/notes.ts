@@ -49,5 +49,5 @@ function findExposure({ bind, statsBind }: Published): { what: string; option: s
     };
   }
   if (statsBind !== undefined || isLoopback(bind)) return undefined;
-  return { what: `its stats page is exposed on ${bind}`, option: '--stats-bind' };
+  return { what: `its dashboard is exposed on ${bind}`, option: '--stats-bind' };
 }

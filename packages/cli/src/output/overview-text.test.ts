@@ -81,7 +81,7 @@ describe('the overview', () => {
   it('is printed like this', () => {
     expect(overviewText(overview, new Date(90_000), (_colour, text) => text)).toBe(
       `BALANCER  CONTAINER  IMAGE             AGE    ADDRESSES
-ha        running    rollcall/haproxy  1 min  http://127.0.0.1:8080/  stats page http://127.0.0.1:1936/
+ha        running    rollcall/haproxy  1 min  http://127.0.0.1:8080/  dashboard http://127.0.0.1:1936/rollcall
 ha2       running    rollcall/haproxy  1 min  -
 
 NODE  CONTAINER           IMAGE     AGE    AT ha                         AT ha2
@@ -144,7 +144,7 @@ describe('with several services', () => {
   it('is printed like this', () => {
     expect(overviewText(overview, new Date(90_000), (_colour, text) => text)).toBe(
       `BALANCER  CONTAINER  IMAGE             AGE    ADDRESSES
-ha        running    rollcall/haproxy  1 min  http://127.0.0.1:8080/  stats page http://127.0.0.1:1936/  tcp:6000 at 127.0.0.1:6001
+ha        running    rollcall/haproxy  1 min  http://127.0.0.1:8080/  dashboard http://127.0.0.1:1936/rollcall  tcp:6000 at 127.0.0.1:6001
 
 SERVICE db  tcp:5432, tcp:6000
 NODE  CONTAINER  IMAGE     AGE    AT ha

@@ -53,7 +53,7 @@ it('says how each service is reached, and what needs attention', () => {
   const text = resultText('blue is up', overview, ['ps', 'scale 4 --service shop'], plain);
   expect(text).toBe(`blue is up
 
-  ha        http://127.0.0.1:8080/  stats page http://127.0.0.1:1936/  tcp:5432 at 127.0.0.1:5433
+  ha        http://127.0.0.1:8080/  dashboard http://127.0.0.1:1936/rollcall  tcp:5432 at 127.0.0.1:5433
 
 Next steps:
   nc 127.0.0.1 5433
@@ -69,7 +69,7 @@ Rejected routes
 
 it('addresses by IPv6 can be copied', () => {
   expect(addressesText({ ...published, bind: '::', statsBind: 'fd00::2' })).toBe(
-    'http://[::1]:8080/  stats page http://[fd00::2]:1936/  tcp:5432 at [::1]:5433',
+    'http://[::1]:8080/  dashboard http://[fd00::2]:1936/rollcall  tcp:5432 at [::1]:5433',
   );
   expect(requestFor('tcp:5432', { ...published, bind: '::1' })).toBe('nc ::1 5433');
 });
@@ -77,7 +77,7 @@ it('addresses by IPv6 can be copied', () => {
 it.each([
   [{ ...published, statsBind: '0.0.0.0' }, undefined],
   [{ bind: '127.0.0.1', http: 8080, stats: 1936 }, undefined],
-  [{ bind: '10.0.0.1', http: 8080, stats: 1936 }, 'stats page is exposed on 10.0.0.1; `'],
+  [{ bind: '10.0.0.1', http: 8080, stats: 1936 }, 'dashboard is exposed on 10.0.0.1; `'],
   [
     { bind: '999.1.1.1', http: 8080, stats: 1936 },
     '"999.1.1.1" is not an IP address, so its ports are open on',
@@ -96,7 +96,7 @@ it('suggests no request for an internal service', () => {
 it("names a remote engine's host, except for ports that only it can reach", () => {
   const text = resultText('blue is up', overview, [], plain, { engineHost: 'ssh://deploy@example.com' });
   expect(text).toContain(
-    'http://example.com:8080/  stats page http://127.0.0.1:1936/  tcp:5432 at example.com:5433',
+    'http://example.com:8080/  dashboard http://127.0.0.1:1936/rollcall  tcp:5432 at example.com:5433',
   );
   expect(text).toContain('nc example.com 5433');
 });

@@ -118,7 +118,7 @@ export function requestFor(route: string, published: Published, server?: string)
   return `curl ${host === '' ? '' : `-H "Host: ${host}" `}${url(machine, published.http)}${path}`;
 }
 
-/** Lists the host addresses of a balancer; undefined for any other node. In a Swarm, only the manager has the stats page. */
+/** Lists the host addresses of a balancer; undefined for any other node. In a Swarm, only the manager has the dashboard. */
 export function balancerAddresses(
   { container }: NodeLine,
   { swarm = [] }: Overview,
@@ -129,17 +129,17 @@ export function balancerAddresses(
   return addressesText(container.published, worker?.address ?? server, !worker);
 }
 
-export function addressesText(published: Published, server?: string, hasStatsPage = true): string {
+export function addressesText(published: Published, server?: string, hasDashboard = true): string {
   const { bind, http, https, stats, tcp = {} } = published;
   const machine = reachableAt(bind, server);
   const ports = Object.entries(tcp).map(
     ([port, hostPort]) => `  tcp:${port} at ${urlHost(machine)}:${hostPort}`,
   );
   const secure = https === undefined ? '' : `  https at ${urlHost(machine)}:${https}`;
-  const statsPage = hasStatsPage
-    ? `  stats page ${url(reachableAt(statsAddress(published), server), stats)}`
+  const dashboard = hasDashboard
+    ? `  dashboard ${url(reachableAt(statsAddress(published), server), stats)}rollcall`
     : '';
-  return `${url(machine, http)}${secure}${statsPage}${ports.join('')}`;
+  return `${url(machine, http)}${secure}${dashboard}${ports.join('')}`;
 }
 
 function url(machine: string, port: number): string {

@@ -31,11 +31,11 @@ export const portOptions = {
     }),
   ),
   stats: port({
-    description: "Port of the first balancer's stats page",
+    description: "Port of the first balancer's dashboard and metrics",
     defaultText: `${DEFAULT_PORTS.stats}`,
   }),
   'stats-bind': address({
-    description: 'Host address of the stats page, independent of --bind',
+    description: 'Host address of the dashboard and metrics, independent of --bind',
     defaultText: DEFAULT_PORTS.bind,
   }),
 };
