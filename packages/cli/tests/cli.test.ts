@@ -380,7 +380,7 @@ it("up after Ctrl-C can use the ports of the cluster's own balancer", async () =
   const [http = '', stats = ''] = await threeFreePorts();
   const words = ['--env', 'ROLLCALL_WEIGHT=50', '--http', http, '--stats', stats];
   const terminal = cluster.start('up', ...words);
-  await until('the old balancer to be gone', () => terminal.text.includes('removed (ports)'));
+  await until('the old balancer to be gone', () => terminal.text.includes('removed (ports: http '));
   terminal.interrupt();
   expect((await terminal.outcome).code).toBe(130);
   expect(await cluster.succeed('up', ...words)).toContain(`http://127.0.0.1:${http}/`);

@@ -178,7 +178,7 @@ export function differences(
   const changes: string[] = [];
   if (spec.image !== image) changes.push(`image ${shortImage(spec.image)} -> ${shortImage(image)}`);
   else if (imageId !== desired.imageId) changes.push(`${spec.image} was rebuilt`);
-  const variables = changedVariables(spec.env, env);
+  const variables = changedKeys(spec.env, env);
   if (variables.length > 0) changes.push(`environment: ${variables.join(', ')}`);
   const [before, after] = [spec.routes, routes].map((each) => each?.join(', ') ?? '(image default)');
   if (before !== after) changes.push(`routes ${before} -> ${after}`);
@@ -187,7 +187,9 @@ export function differences(
     changes.push('the services that it can call by name');
   // A balancer of an earlier version shares no ports, and need not be replaced for that alone.
   const sharesOthers = spec.sharedPorts && !samePublished(spec.sharedPorts, desired.spec.sharedPorts);
-  if (!samePublished(spec.published, published) || sharesOthers) changes.push('ports');
+  if (!samePublished(spec.published, published)) changes.push(describePortChanges(spec.published, published));
+  else if (sharesOthers)
+    changes.push(`shared ${describePortChanges(spec.sharedPorts, desired.spec.sharedPorts)}`);
   if (spec.isFromFile !== desired.spec.isFromFile) changes.push('managed by the app file');
   if (!isDeepStrictEqual(spec.beforeDeploy, desired.spec.beforeDeploy)) changes.push('before-deploy');
   if (spec.isJob !== desired.spec.isJob) changes.push('runs to completion');
@@ -195,9 +197,27 @@ export function differences(
   return [...changes, ...runSettingsDifferences(spec, desired.spec)];
 }
 
-function changedVariables(before: Environment, after: Environment): string[] {
+function changedKeys<Value>(
+  before: Readonly<Record<string, Value>>,
+  after: Readonly<Record<string, Value>>,
+): string[] {
   const names = new Set([...Object.keys(before), ...Object.keys(after)]);
   return [...names].filter((name) => before[name] !== after[name]).sort();
+}
+
+function describePortChanges(old: Published | undefined, desired: Published | undefined): string {
+  const [before, after] = [portSettings(old), portSettings(desired)];
+  const changes = changedKeys(before, after).map(
+    (key) => `${key} ${before[key] ?? 'none'} -> ${after[key] ?? 'none'}`,
+  );
+  return `ports: ${changes.join(', ')}`;
+}
+
+function portSettings(published: Published | undefined): Record<string, string | number | undefined> {
+  if (!published) return {};
+  const { bind, http, https, stats, tcp = {} } = published;
+  const routes = Object.entries(tcp).map(([port, hostPort]) => [`tcp:${port}`, hostPort] as const);
+  return { bind, http, https, stats, 'stats-bind': statsAddress(published), ...Object.fromEntries(routes) };
 }
 
 export function samePublished(one: Published | undefined, other: Published | undefined): boolean {

@@ -1,0 +1,23 @@
+import { expect, it } from 'vitest';
+import { differences, type Spec } from './container.ts';
+
+const published = { bind: '127.0.0.1', http: 8080, stats: 1936, statsBind: '127.0.0.1' };
+
+function compare(before: Partial<Spec>, after: Partial<Spec>): string[] {
+  const container = (spec: Partial<Spec>) => ({ spec: { image: 'app', env: {}, ...spec }, imageId: '' });
+  return differences(container(before), container(after));
+}
+
+it.each([
+  [{ http: 80, https: 443 }, 'ports: http 8080 -> 80, https none -> 443'],
+  [{ bind: '0.0.0.0' }, 'ports: bind 127.0.0.1 -> 0.0.0.0'],
+  [{ tcp: { 5432: 5433 } }, 'ports: tcp:5432 none -> 5433'],
+])('shows the old and new ports for %j', (change, text) => {
+  const changed = { ...published, ...change };
+  expect(compare({ published }, { published: changed })).toEqual([text]);
+  expect(compare({ sharedPorts: published }, { sharedPorts: changed })).toEqual([`shared ${text}`]);
+});
+
+it('names a changed variable without its values', () => {
+  expect(compare({ env: { TOKEN: 'old' } }, { env: { TOKEN: 'new' } })).toEqual(['environment: TOKEN']);
+});
