@@ -15,6 +15,7 @@ export const ps = defineCommand({
     'Each AT column shows how one balancer sees the node: "up" receives requests, "down" fails its health ' +
       'check, "out of rotation" is draining or drained, "unreachable" does not respond to gossip, and "-" is ' +
       'unknown to that balancer.',
+    'Long lists of routes and certificates are abbreviated. Use --json to see all of them.',
   ],
   options: { json, ...clusterOptions },
   examples: [

@@ -21,3 +21,11 @@ it.each([
 it('names a changed variable without its values', () => {
   expect(compare({ env: { TOKEN: 'old' } }, { env: { TOKEN: 'new' } })).toEqual(['environment: TOKEN']);
 });
+
+it('shows only what changes in a long list of routes', () => {
+  const routes = Array.from({ length: 1500 }, (_, index) => `/${index}`);
+  expect(compare({ routes }, { routes: [...routes.slice(7), '/new'] })).toEqual([
+    'routes added: /new; routes removed: /0, /1, /2, /3, /4 and 2 more',
+  ]);
+  expect(compare({ routes }, { routes: routes.toReversed() })).toEqual(['routes reordered']);
+});

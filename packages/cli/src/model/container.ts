@@ -1,6 +1,7 @@
 /** The desired and the actual state of a cluster's containers, and their differences. */
 
 import { isDeepStrictEqual } from 'node:util';
+import { abbreviate, INLINE_ITEMS_MAX } from './abbreviate.ts';
 import { type ExtraSettings, extraDifferences } from './extra-settings.ts';
 import type { Mount } from './mounts.ts';
 import { shortImage } from './release-name.ts';
@@ -180,8 +181,7 @@ export function differences(
   else if (imageId !== desired.imageId) changes.push(`${spec.image} was rebuilt`);
   const variables = changedKeys(spec.env, env);
   if (variables.length > 0) changes.push(`environment: ${variables.join(', ')}`);
-  const [before, after] = [spec.routes, routes].map((each) => each?.join(', ') ?? '(image default)');
-  if (before !== after) changes.push(`routes ${before} -> ${after}`);
+  if (!isDeepStrictEqual(spec.routes, routes)) changes.push(describeRouteChanges(spec.routes, routes));
   if (spec.service !== service) changes.push(`service ${spec.service} -> ${service}`);
   if (!isDeepStrictEqual(spec.serviceNames, desired.spec.serviceNames))
     changes.push('the services that it can call by name');
@@ -203,6 +203,20 @@ function changedKeys<Value>(
 ): string[] {
   const names = new Set([...Object.keys(before), ...Object.keys(after)]);
   return [...names].filter((name) => before[name] !== after[name]).sort();
+}
+
+/** Two abbreviated lists could look the same, so long lists are described by their difference. */
+function describeRouteChanges(before: Spec['routes'], after: Spec['routes']): string {
+  if (!before || !after || Math.max(before.length, after.length) <= INLINE_ITEMS_MAX) {
+    return `routes ${[before, after].map((each) => (each ? abbreviate(each) : '(image default)')).join(' -> ')}`;
+  }
+  const [old, desired] = [new Set(before), new Set(after)];
+  const added = after.filter((route) => !old.has(route));
+  const removed = before.filter((route) => !desired.has(route));
+  const changes = Object.entries({ added, removed }).filter(([, routes]) => routes.length > 0);
+  return (
+    changes.map(([how, routes]) => `routes ${how}: ${abbreviate(routes)}`).join('; ') || 'routes reordered'
+  );
 }
 
 function describePortChanges(old: Published | undefined, desired: Published | undefined): string {

@@ -29,9 +29,9 @@ const hosts: HostLine[] = [
 
 it('is printed like this', () => {
   expect(certificatesTable(hosts, now)).toBe(`HOST       HTTPS
-a.org      Let's Encrypt, 90 days left
 b.org      no certificate yet; b.org points to 203.0.113.9, not here
 c.org      at ha: Let's Encrypt, expired; The CA reports: no; next attempt in 10 min; at ha2: unknown
+a.org      Let's Encrypt, 90 days left
 localhost  Rollcall local CA, 365 days left
 `);
   expect(certificatesTable([], now)).toBe('');
@@ -50,4 +50,18 @@ it('shows the certificate for the other key type', () => {
   expect(certificatesTable([{ host: 'a.org', seenBy }], now)).toContain(
     "Let's Encrypt, 90 days left; RSA: DigiCert, 10 days left",
   );
+});
+
+it('abbreviates many hosts, with problems first', () => {
+  const many = Array.from({ length: 1500 }, (_, index) => {
+    const host = `h${index}.test`;
+    return { host, seenBy: { ha: { host, certificate: local } } };
+  });
+  const lines = certificatesTable([...many, ...hosts], now)
+    .trimEnd()
+    .split('\n');
+  expect(lines).toHaveLength(22);
+  expect(lines[1]).toMatch(/^b\.org/);
+  expect(lines.at(-1)).toBe('and 1484 more (`rollcall ps --json` lists all)');
+  expect(trustNote({ hosts: many }, (_, text) => text)).toMatch(/^.+\n.+h4\.test and 1495 more: .+\n$/);
 });

@@ -3,7 +3,9 @@
 import type { HostStatus } from '@rollcall/haproxy-handler';
 import type { HostLine } from '../cluster/overview/hosts.ts';
 import type { Overview } from '../cluster/overview/overview.ts';
+import { abbreviate } from '../model/abbreviate.ts';
 import { counted } from '../model/counted.ts';
+import { omittedRows, ROWS_MAX } from './long-lists.ts';
 import { list, type Paint, table } from './text.ts';
 
 const DAY_MS = 86_400_000;
@@ -12,30 +14,47 @@ const LOCAL_ROOT_FILE = '/run/rollcall/local-ca.pem';
 
 export function certificatesTable(hosts: readonly HostLine[], now: Date): string {
   if (hosts.length === 0) return '';
-  return table(
-    ['HOST', 'HTTPS'],
-    hosts.map(({ host, seenBy }) => {
-      const texts = Object.entries(seenBy).map(
-        ([balancer, status]) => [balancer, hostText(status, now)] as const,
-      );
-      return [host, sameOrEach(texts)];
-    }),
+  const shown = hosts.toSorted((a, b) => urgency(b, now) - urgency(a, now)).slice(0, ROWS_MAX);
+  const rows = shown.map(({ host, seenBy }) => {
+    const texts = Object.entries(seenBy).map(
+      ([balancer, status]) => [balancer, hostText(status, now)] as const,
+    );
+    return [host, sameOrEach(texts)];
+  });
+  return (
+    table(['HOST', 'HTTPS'], rows) +
+    omittedRows(hosts)
+      .map((line) => `${line}\n`)
+      .join('')
   );
+}
+
+/** Ranks a problem above a pending certificate, and that above a valid one. */
+function urgency({ seenBy }: HostLine, now: Date): number {
+  const ranks = Object.values(seenBy).map((status) => {
+    if (status?.problem !== undefined) return 2;
+    if (!status?.certificate) return 1;
+    return Date.parse(status.certificate.expiresAt) < now.getTime() ? 2 : 0;
+  });
+  return Math.max(0, ...ranks);
 }
 
 /** Explains how to trust the certificates of the local CA. */
 export function trustNote({ hosts }: Pick<Overview, 'hosts'>, paint: Paint): string {
-  const lines = hosts.flatMap(({ host, seenBy }) => {
+  const local = hosts.flatMap(({ host, seenBy }) => {
     const [balancer] = Object.entries(seenBy).find(([, status]) => status?.certificate?.isLocal) ?? [];
-    if (balancer === undefined) return [];
+    return balancer === undefined ? [] : [{ host, balancer }];
+  });
+  const lines = [...new Set(local.map(({ balancer }) => balancer))].map((balancer) => {
+    const names = local.filter((each) => each.balancer === balancer).map(({ host }) => host);
     const save = `rollcall exec ${balancer} -- cat ${LOCAL_ROOT_FILE} > local-ca.pem`;
-    return [`${host}: \`${save}\`, then import that file as a trusted CA in your browser or system`];
+    return `${abbreviate(names)}: run \`${save}\`, then import that file as a trusted CA in your browser or system`;
   });
   return list('Issued by the local CA, which browsers do not trust yet', lines, paint);
 }
 
 /** Returns one text if all balancers agree, and otherwise the text of each. */
-export function sameOrEach(texts: readonly (readonly [balancer: string, text: string])[]): string {
+function sameOrEach(texts: readonly (readonly [balancer: string, text: string])[]): string {
   const [first, ...others] = new Set(texts.map(([, text]) => text));
   if (others.length === 0) return first ?? '';
   return texts.map(([balancer, text]) => `at ${balancer}: ${text}`).join('; ');

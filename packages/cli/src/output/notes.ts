@@ -4,6 +4,7 @@ import { isIP } from 'node:net';
 import type { Overview } from '../cluster/overview/overview.ts';
 import type { Published } from '../model/container.ts';
 import { isLoopback } from '../model/networks.ts';
+import { omittedRows, ROWS_MAX } from './long-lists.ts';
 import { list, type Paint } from './text.ts';
 
 /** Lists rejected routes and settings, and unpublished ports. */
@@ -20,7 +21,7 @@ export function routeNotes(
     return `${port} for ${service} (at ${balancer}): ${problem}; ${command} publishes it and recreates the balancers`;
   });
   return [
-    list('Rejected routes', refused, paint),
+    list('Rejected routes', [...refused.slice(0, ROWS_MAX), ...omittedRows(refused)], paint),
     list('Rejected settings', refusedSettings, paint),
     list('Unpublished ports', closed, paint),
   ];

@@ -227,3 +227,13 @@ it('ignores the status of another Rollcall', () => {
   });
   expect(nodes[1]?.seenBy).toEqual({ ha: null });
 });
+
+it('abbreviates many routes without hiding that the balancers differ', () => {
+  const routes = Array.from({ length: 1500 }, (_, index) => `/${index}`);
+  expect(routesText({ ha: routes, ha2: routes })).toBe(
+    '/0, /1, /2, /3, /4 and 1495 more (`rollcall ps --json` lists all)',
+  );
+  expect(routesText({ ha: [...routes, '/a'], ha2: [...routes, '/b'] })).toMatch(
+    /^at ha: \/a, .*; at ha2: \/b, /,
+  );
+});

@@ -1,11 +1,13 @@
 import type { NodeLine, Overview } from '../cluster/overview/overview.ts';
 import type { ServiceLine } from '../cluster/overview/services.ts';
+import { abbreviate, INLINE_ITEMS_MAX } from '../model/abbreviate.ts';
 import { displayName } from '../model/container.ts';
 import { serviceFlag } from '../model/flags.ts';
 import { shortImage } from '../model/release-name.ts';
 import { serverName } from '../model/server-name.ts';
 import { DEFAULT_SERVICE, routesVariable } from '../model/service-variables.ts';
-import { certificatesTable, sameOrEach, trustNote } from './certificates.ts';
+import { certificatesTable, trustNote } from './certificates.ts';
+import { FULL_LIST_HINT } from './long-lists.ts';
 import { routeNotes } from './notes.ts';
 import { balancerAddresses } from './result-text.ts';
 import { age, type Color, list, type Paint, table } from './text.ts';
@@ -70,10 +72,22 @@ function emptyHint({ service }: ServiceLine, hasPlaceholder: boolean): string {
 
 /** The routes of a service: once when all balancers agree, else for each of them. */
 export function routesText(routes: ServiceLine['routes']): string {
-  const texts = Object.entries(routes).map(([balancer, each]) => {
-    return [balancer, each ? each.join(', ') || 'no route' : 'unknown'] as const;
-  });
-  return sameOrEach(texts) || 'no balancer is running';
+  const lists = Object.values(routes);
+  if (lists.length === 0) return 'no balancer is running';
+  const known = lists.flatMap((each) => (each ? [new Set(each)] : []));
+  const isShared = (route: string) => known.every((each) => each.has(route));
+  // Routes that another balancer lacks come first, so that they are not cut off.
+  const describe = (own: readonly string[] | null | undefined) =>
+    own
+      ? abbreviate([...own.filter((route) => !isShared(route)), ...own.filter(isShared)]) || 'no route'
+      : 'unknown';
+  const isAgreed = known.length === 0 || lists.every((each) => each?.every(isShared));
+  const text = isAgreed
+    ? describe(lists[0])
+    : Object.entries(routes)
+        .map(([balancer, own]) => `at ${balancer}: ${describe(own)}`)
+        .join('; ');
+  return known.some(({ size }) => size > INLINE_ITEMS_MAX) ? `${text} ${FULL_LIST_HINT}` : text;
 }
 
 function nodesTable(

@@ -1,7 +1,9 @@
 /** The plan that `deploy` and `rollback` print before they change anything. */
+
 import type { AppPlan } from '../deploy/app/plan.ts';
 import { type Change, isDeployed } from '../deploy/converge/changes.ts';
 import type { ServiceTarget } from '../deploy/converge/target.ts';
+import { abbreviate } from '../model/abbreviate.ts';
 import type { Spec } from '../model/container.ts';
 import { counted } from '../model/counted.ts';
 import { isLoopback } from '../model/networks.ts';
@@ -56,7 +58,7 @@ function serviceRows(change: Change, targets: readonly ServiceTarget[], runsHook
   const details = [
     size,
     ...(action === 'create' && spec
-      ? [`image ${shortImage(spec.image)}`, ...(spec.routes ? [`route ${spec.routes.join(', ')}`] : [])]
+      ? [`image ${shortImage(spec.image)}`, ...(spec.routes ? [`route ${abbreviate(spec.routes)}`] : [])]
       : reasons),
     ...(role === 'plain' && action === 'replace' ? ['it stops before its successor starts'] : []),
     ...(spec && isDeployed(change) ? publicPorts(spec) : []),

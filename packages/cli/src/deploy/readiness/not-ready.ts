@@ -5,6 +5,7 @@ import {
   type Statuses,
   workerState,
 } from '../../cluster/node-status.ts';
+import { abbreviate } from '../../model/abbreviate.ts';
 import type { FoundContainer } from '../../model/container.ts';
 
 /** A node that is not ready yet. */
@@ -107,5 +108,5 @@ const because = (why: string): Reason => ({ why, isRefused: false, isUnreachable
 
 function refusedRoutes(service: string, view: BalancerView): string {
   const refused = view.refusedClaims.filter((each) => each.service === service);
-  return refused.map(({ route, reason }) => `the route ${route} ${reason}`).join(', ');
+  return abbreviate(refused.map(({ route, reason }) => `the route ${route} ${reason}`));
 }

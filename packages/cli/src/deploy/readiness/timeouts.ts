@@ -68,7 +68,7 @@ export class WaitTimeouts {
     const lostMs = this.#lost.ms(lost.length > 0);
     if (refusedMs >= REJECTED_TIMEOUT_MS) {
       const advice =
-        'Choose other routes with --route, or remove them from the other service. `rollcall ps` lists all routes.';
+        'Choose other routes with --route, or remove them from the other service. `rollcall ps --json` lists all routes.';
       const message = `the routes of ${nodeList(refused)} were rejected`;
       return { code: 'ROUTE_REFUSED', message, nodes: refused, advice: [advice] };
     }
