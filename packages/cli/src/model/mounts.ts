@@ -17,6 +17,8 @@ export const KEY_FILE = `${KEY_DIRECTORY}/gossip.key`;
 export const SECRETS_DIRECTORY = '/run/secrets';
 /** Balancers store the certificates that they obtain here. */
 export const CERTIFICATE_STORE = '/var/lib/rollcall';
+/** Balancers read custom certificates from here. */
+export const CUSTOM_CERTIFICATES = '/etc/rollcall/certificates';
 /** Port holders and balancers share a volume here. */
 export const HOLDER_SOCKETS = '/var/lib/rollcall-ports';
 

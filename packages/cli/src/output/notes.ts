@@ -7,9 +7,14 @@ import { isLoopback } from '../model/networks.ts';
 import { omittedRows, ROWS_MAX } from './long-lists.ts';
 import { list, type Paint } from './text.ts';
 
-/** Lists rejected routes and settings, and unpublished ports. */
+const NO_HTTPS_HOST = [
+  'HTTPS is enabled, but no route has a host name to get a certificate for.',
+  'Add a route such as www.example.com, with x-rollcall.route in a Compose file or with --route.',
+];
+
+/** Lists rejected routes and settings, unpublished ports, and a missing host name for HTTPS. */
 export function routeNotes(
-  { refusedRoutes, refusedSettings, unpublished }: Overview,
+  { refusedRoutes, refusedSettings, unpublished, lacksHttpsHost }: Overview,
   paint: Paint,
 ): string[] {
   const refused = refusedRoutes.map(
@@ -24,6 +29,7 @@ export function routeNotes(
     list('Rejected routes', [...refused.slice(0, ROWS_MAX), ...omittedRows(refused)], paint),
     list('Rejected settings', refusedSettings, paint),
     list('Unpublished ports', closed, paint),
+    list('No automatic certificate', lacksHttpsHost ? NO_HTTPS_HOST : [], paint),
   ];
 }
 

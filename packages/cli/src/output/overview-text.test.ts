@@ -237,3 +237,28 @@ it('abbreviates many routes without hiding that the balancers differ', () => {
     /^at ha: \/a, .*; at ha2: \/b, /,
   );
 });
+
+it.each([
+  ['without a host name', { hosts: [] }, '/', '/etc/rollcall/pages', true],
+  ['with custom certificates', { hosts: [] }, '/', '/etc/rollcall/certificates', false],
+  ['with a host name', { hosts: [{ host: 'a.org' }] }, 'a.org', '/etc/rollcall/pages', false],
+  ['that is disabled', undefined, '/', '/etc/rollcall/pages', false],
+])('notes a missing certificate only if needed: HTTPS %s', (_, https, route, path, isNoted) => {
+  const roleStatus = {
+    ...plain,
+    servers: [],
+    refused: [],
+    services: [{ service: 'web', routes: [route] }],
+    ...(https && { https }),
+  };
+  const overview = buildOverview('blue', {
+    ...seen,
+    containers: [
+      { ...foundBalancer('ha'), mounts: [{ type: 'bind', source: '/srv', path, isWritable: false }] },
+    ],
+    statuses: new Map([['ha', status('ha', { role: 'balancer', roleStatus })]]),
+  });
+  expect(
+    overviewText(overview, new Date(), (_color, text) => text).includes('no route has a host name'),
+  ).toBe(isNoted);
+});

@@ -19,7 +19,7 @@ import {
   type Statuses,
 } from '../node-status.ts';
 import type { SwarmHostLine } from '../swarm/host-lines.ts';
-import { type HostLine, hostLines } from './hosts.ts';
+import { type HostLine, hostLines, lacksHttpsHost } from './hosts.ts';
 import { describeProblem } from './problem.ts';
 import {
   type RefusedRoute,
@@ -42,6 +42,8 @@ export interface Overview {
   readonly services: readonly ServiceLine[];
   /** Sorted by name. */
   readonly hosts: readonly HostLine[];
+  /** HTTPS is enabled, but there is no host name to get a certificate for. */
+  readonly lacksHttpsHost?: true;
   readonly refusedRoutes: readonly RefusedRoute[];
   /** The rejected service settings, with the reasons. */
   readonly refusedSettings: readonly string[];
@@ -160,6 +162,7 @@ export function buildOverview(cluster: string, observed: Observations): Overview
     nodes: [...own, ...nodesElsewhere(observed, views)],
     services: serviceLines(containers, views),
     hosts: hostLines(views),
+    ...(lacksHttpsHost(balancers, views) && { lacksHttpsHost: true as const }),
     refusedRoutes: refusedRoutes(views),
     refusedSettings: refusedSettings(views),
     unpublished: unpublishedPorts(containers, views),
