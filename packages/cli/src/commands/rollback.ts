@@ -25,6 +25,7 @@ export const rollback = defineCommand({
     release: single({
       description: 'Number of the release, as shown by `rollcall releases`',
       allowed: 'the number of a release',
+      hint: () => 'A rollback applies to all services. `rollcall releases` lists the numbers.',
       read: (text) => (/^v?\d{1,9}$/i.test(text) ? Number(text.replace(/^v/i, '')) : undefined),
     }),
     'dry-run': dryRun,

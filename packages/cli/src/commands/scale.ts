@@ -18,7 +18,7 @@ export const scale = defineCommand({
     'If a Compose file defines the service, the next `rollcall deploy` restores the number of nodes in that file.',
   ],
   options: {
-    nodes: required(integer({ description: 'Number of nodes', min: 0, max: MAX_NODES })),
+    nodes: required(integer({ description: 'Number of nodes', min: 0, max: MAX_NODES, hint: serviceHint })),
     service: serviceName({ description: 'Service to scale', fallback: DEFAULT_SERVICE }),
     'ready-limit': readyTimeout,
     ...clusterOptions,
@@ -48,3 +48,9 @@ export const scale = defineCommand({
     }
   },
 });
+
+/** Other tools take `scale web 3` or `scale web=3`. */
+function serviceHint(text: string): string | undefined {
+  const [, service, count = 'NODES'] = /^([a-z][\w.-]*)(?:=(\d+))?$/i.exec(text) ?? [];
+  return service && `To scale a service, run \`rollcall scale ${count} --service ${service}\`.`;
+}

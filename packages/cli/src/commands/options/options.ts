@@ -104,16 +104,21 @@ export function required<Value>(option: Option<Value>): Option<Exclude<Value, un
 
 /** An integer from `min` to `max`, inclusive. */
 export function integer<Fallback = undefined>(
-  settings: ValueHelp<Fallback> & { readonly min: number; readonly max: number },
+  settings: ValueHelp<Fallback> & {
+    readonly min: number;
+    readonly max: number;
+    /** Suggests a correction for a value that is not a number. */
+    readonly hint?: (text: string) => string | undefined;
+  },
 ): Option<number | Fallback> {
-  const { min, max, ...help } = settings;
+  const { min, max, hint, ...help } = settings;
   return single<number, Fallback>({
     placeholder: 'N',
     ...help,
     allowed: `an integer from ${min} to ${max}`,
     hint: (text) => {
       const [, digits] = /^(\d+)\s*[^\d\s.,].*$/.exec(text) ?? [];
-      return digits && `Write ${digits}, without a unit.`;
+      return digits ? `Write ${digits}, without a unit.` : hint?.(text);
     },
     read: (text) => {
       const value = Number(text);

@@ -3,12 +3,12 @@
 import { didYouMean } from '../../model/closest.ts';
 import { CliError } from '../../model/errors.ts';
 import { commands } from '../index.ts';
-import { type Command, commandName, namedOptions, trailingOption } from './command.ts';
+import { type Command, commandName, namedOptions, positionalNames, trailingOption } from './command.ts';
 
 /** Maps the commands of similar tools to their equivalents in `rollcall`. */
 const SYNONYMS: ReadonlyMap<string, readonly string[]> = new Map([
   ['stop', ['down', 'drain', 'scale', 'remove']],
-  ['start', ['up']],
+  ['start', ['deploy', 'up']],
   ['shell', ['exec', 'run']],
   ['console', ['run', 'exec']],
   ['create', ['up']],
@@ -25,13 +25,16 @@ const SYNONYMS: ReadonlyMap<string, readonly string[]> = new Map([
   ['inspect', ['why', 'ps']],
   ['describe', ['why', 'ps']],
   ['events', ['why', 'logs']],
-  ['history', ['why']],
+  ['history', ['releases', 'why']],
   ['config', ['render']],
   ['join', ['add']],
   ['connect', ['add']],
   ['cordon', ['drain']],
   ['undrain', ['drain']],
 ]);
+
+/** The names of the options and arguments that select nodes, which are easily confused. */
+const TARGET_NAMES = ['service', 'node', 'target'];
 
 /** @returns undefined for a command that exists, an option, or no word at all */
 export function unknownCommand(name = ''): CliError | undefined {
@@ -75,9 +78,25 @@ export function unexpectedTrailing(words: readonly string[], command: Command): 
 }
 
 function noSuchOption(written: string, name: string, command: Command): CliError {
-  const isTrailing = name === trailingOption(command);
-  const hint = isTrailing ? `; put the ${name} after --` : didYouMean(name, optionNames(command), '--');
-  return new CliError('USAGE', `\`${commandName(command)}\` has no option ${written}${hint}`);
+  return new CliError(
+    'USAGE',
+    `\`${commandName(command)}\` has no option ${written}${optionHint(name, command)}`,
+  );
+}
+
+function optionHint(name: string, command: Command): string {
+  if (name === trailingOption(command)) return `; put the ${name} after --`;
+  const [argument] = positionalNames(command);
+  const isArgument =
+    name === argument || (TARGET_NAMES.includes(name) && TARGET_NAMES.includes(argument ?? ''));
+  if (argument && isArgument) return `; write \`${commandName(command)} ${argument.toUpperCase()}\``;
+  return didYouMean(name, optionNames(command), '--');
+}
+
+/** An extra argument usually means that its option name was left out. */
+function likelyOptions(argument: string): string[] {
+  if (/^\d+$/.test(argument)) return ['nodes', 'port'];
+  return /[:/]/.test(argument) ? ['image'] : ['service'];
 }
 
 /** Translates a yargs message into a usage error. */
@@ -95,9 +114,8 @@ export function usageError(
   if (!command || first === undefined) return new CliError('USAGE', message);
   if (first.startsWith('-')) return noSuchOption(first, '', command);
   if (first === 'help') return new CliError('USAGE', 'unexpected "help"; did you mean --help?');
-  // An extra argument usually means that its option name was left out.
-  const option = /^\d+$/.test(first) ? 'nodes' : 'service';
-  const hint = optionNames(command).includes(option) ? `; did you mean --${option} ${first}?` : '';
+  const option = likelyOptions(first).find((name) => name in namedOptions(command));
+  const hint = option ? `; did you mean --${option} ${first}?` : '';
   const problem = `\`${commandName(command)}\` does not take ${JSON.stringify(first)}`;
   const advice = [
     'Put quotes around a value that contains spaces.',

@@ -1,0 +1,23 @@
+import { expect, it } from 'vitest';
+import { rollcall } from '../../cli.ts';
+import { EXIT } from '../../model/errors.ts';
+import { recordingHost } from '../test-host.ts';
+
+it.each([
+  ['scale web 3', 'scale NODES --service web`'],
+  ['scale web=3 -c blue', 'scale 3 --service web --cluster blue`'],
+  ['scale 3 web', 'did you mean --service web?'],
+  ['scale --nodes 3', 'write `scale NODES`'],
+  ['rollback web', 'A rollback applies to all services.'],
+  ['restart --service web', 'write `restart TARGET`'],
+  ['maintenance --service web', 'write `maintenance SERVICE`'],
+  ['deploy --image my-app:1', 'write `deploy IMAGE`'],
+  ['deploy --service web', 'omit --service'],
+  ['up my-app:1', 'did you mean --image my-app:1?'],
+  ['add shop 8080', 'did you mean --port 8080?'],
+  ['exec web sh', 'after --'],
+])('`%s` is rejected with a correction', async (line, correction) => {
+  const host = recordingHost();
+  expect(await rollcall(line.split(' '), host)).toBe(EXIT.usage);
+  expect(host.text()).toContain(correction);
+});
