@@ -42,7 +42,7 @@ const options = {
   }),
   'dry-run': dryRun,
   compose: flag({ description: 'Deploy to a project that `docker compose up` has started' }),
-  service: serviceName({ description: 'Service that IMAGE is for', defaultText: DEFAULT_SERVICE }),
+  service: serviceName({ description: 'Service to deploy IMAGE to', defaultText: DEFAULT_SERVICE }),
   ...clusterOptions,
 };
 
@@ -52,9 +52,9 @@ export const deploy = defineCommand({
   details: [
     'Without an IMAGE, the command reads the Compose file, builds its images, prints a plan, ships the images to ' +
       'the host in x-rollcall, runs before-deploy, and changes the services in depends_on order. If a service ' +
-      'fails, all of them return to the current release.',
+      'fails, all of them are rolled back.',
     'New nodes start first, under new names. Once they have stayed healthy for --watch seconds, the old nodes' +
-      ' are drained, and removed after the new ones have served alone for as long. A node with an exclusive ' +
+      ' are drained, and removed after the new ones have served alone for the same time. A node with an exclusive ' +
       'writable volume stops before its successor starts, and the balancers hold its requests in the meantime.',
     'The deploy is rolled back if a new node crashes, does not become ready, or returns significantly more ' +
       '5xx responses than the old nodes.',
@@ -124,7 +124,7 @@ async function requireProject(
   throw new CliError('USAGE', 'IMAGE is missing', {
     advice:
       service === undefined
-        ? 'To deploy without one, you need a Compose file with x-rollcall. `rollcall init` writes it.'
+        ? 'To deploy without an image, you need a Compose file with x-rollcall. Create one with `rollcall init`.'
         : 'To deploy the Compose file, omit --service. Only the services that changed are replaced.',
   });
 }

@@ -37,7 +37,7 @@ export const drain = defineCommand({
     const { node: nodeName, host: hostName, undo } = values;
     if (hostName !== undefined && nodeName === undefined) return await drainHost(hostName, values, host);
     if (nodeName === undefined) throw new CliError('USAGE', 'NODE is missing');
-    if (hostName !== undefined) throw new CliError('USAGE', 'name either a node or a host');
+    if (hostName !== undefined) throw new CliError('USAGE', 'NODE cannot be used with --host');
     const orchestrator = await openCluster(values, host);
     const container = findNode(await requireAnyNodes(await orchestrator.read()), nodeName);
     requireDrainable(container);
@@ -55,9 +55,9 @@ async function drainHost(
   host: CommandHost,
 ): Promise<void> {
   const orchestrator = await openCluster(values, host);
-  if (!orchestrator.swarm) throw new CliError('USAGE', '--host needs a cluster on a Swarm');
+  if (!orchestrator.swarm) throw new CliError('USAGE', '--host requires a cluster on a Swarm');
   await orchestrator.swarm.setHostDrained(name, !values.undo, values);
-  if (values.undo) return void host.stdout.write(`${name} takes nodes again\n`);
+  if (values.undo) return void host.stdout.write(`${name} accepts nodes again\n`);
   const remaining = allContainers(await orchestrator.read())
     .filter((each) => each.host?.toLowerCase() === name.toLowerCase() && isLive(each))
     .map(({ node }) => node);

@@ -33,7 +33,7 @@ it('writes a file for a Dockerfile, and warns about a .env in the image', async 
   await write('.env', 'TOKEN=secret\n');
   const { text } = await init('--host', 'deploy@example.com', '--route', 'example.com', '--https');
   expect(text).toContain('Add the line .env to .dockerignore.');
-  expect(text).toMatch(/Left to change before you deploy:\n {2}Docker Compose 2 or newer is required/);
+  expect(text).toMatch(/Fix these problems before you deploy:\n {2}Docker Compose 2 or newer is required/);
   expect(await read()).toBe(`name: myshop
 services:
   web:

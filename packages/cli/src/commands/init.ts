@@ -64,7 +64,7 @@ export const init = defineCommand({
     stdout.write([headline, ...changes.map((change) => `  ${change}`), ''].join('\n'));
     for (const warning of warnings) progress.warn(warning);
     const problems = await remainingProblems(values.file, host);
-    stdout.write(list('Left to change before you deploy:', problems, createPaint(stdout)));
+    stdout.write(list('Fix these problems before you deploy:', problems, createPaint(stdout)));
     stdout.write(`Next, review ${file} and run \`rollcall deploy\`.\n`);
   },
 });

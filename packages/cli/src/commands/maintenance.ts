@@ -16,7 +16,7 @@ export const maintenance = defineCommand({
   summary: 'Serve a maintenance page for a service',
   details: [
     'Clients receive status 503 while the nodes keep running, and you can still deploy or scale the service. ' +
-      'Maintenance mode lasts until you run --undo. To use a custom ' +
+      'Maintenance mode lasts until you run the command with --undo. To use a custom ' +
       'page, mount it with `rollcall up --balancer-volume ./pages:/etc/rollcall/pages:ro`.',
   ],
   options: {

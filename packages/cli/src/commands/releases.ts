@@ -10,7 +10,7 @@ import { defineCommand } from './parser/command.ts';
 
 export const releases = defineCommand({
   usage: 'releases',
-  summary: 'List the last releases',
+  summary: 'List recent releases',
   details: [
     `Every deploy that changes a service creates a release. The engine keeps the last ${KEPT_RELEASES}, with their images. ` +
       'A "+" after the commit means that there were uncommitted changes.',

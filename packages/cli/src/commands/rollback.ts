@@ -14,7 +14,7 @@ import { defineCommand } from './parser/command.ts';
 
 export const rollback = defineCommand({
   usage: 'rollback [release]',
-  summary: 'Return to an earlier release with zero downtime',
+  summary: 'Roll back to an earlier release with zero downtime',
   details: [
     'The image, environment, secrets and settings of every service are restored together. Nothing is built, and ' +
       'before-deploy does not run. Data is not restored, and the number of nodes stays the same.',
@@ -34,8 +34,8 @@ export const rollback = defineCommand({
     ...clusterOptions,
   },
   examples: [
-    ['Return to the previous release', 'rollcall rollback'],
-    ['Return to release 12', 'rollcall rollback 12'],
+    ['Roll back to the previous release', 'rollcall rollback'],
+    ['Roll back to release 12', 'rollcall rollback 12'],
   ],
   locks: true,
   async run(values, host) {

@@ -10,7 +10,7 @@ export const run = defineCommand({
   usage: 'run <service>',
   summary: 'Run a command in a one-off container of a service',
   details: [
-    "The container has the service's image, environment, secrets, volumes and networks. It takes no traffic, " +
+    "The container has the service's image, environment, secrets, volumes and networks. It receives no traffic, " +
       "and is removed when the command exits. The command is passed to the image's ENTRYPOINT, as with " +
       '`docker compose run`, and its exit code becomes that of `rollcall`.',
   ],

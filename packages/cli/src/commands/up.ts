@@ -44,7 +44,7 @@ export const up = defineCommand({
       'to a new cluster or service. Run it once for each service, with --service and --route; other services ' +
       'are not affected.',
     'Changed nodes are replaced with zero downtime, as in `rollcall deploy`. Changing a port or a balancer ' +
-      'option replaces the balancers, and the ports of the first stay open.',
+      'option replaces the balancers, while the ports of the first balancer stay open.',
   ],
   options: {
     ...group('Service options', {

@@ -13,7 +13,7 @@ export const upgrade = defineCommand({
   usage: 'upgrade',
   summary: 'Upgrade a running cluster to this version of Rollcall',
   details: [
-    'Balancers are replaced first, one at a time, and the ports of the first stay open. ' +
+    'Balancers are replaced first, one at a time, while the ports of the first balancer stay open. ' +
       'The nodes of each service follow, as in `rollcall deploy`, and then the ' +
       'sidecars. A step that fails is rolled back. After an interruption, run the command again to resume.',
     'If you built an image FROM a Rollcall image, rebuild it first. Otherwise its nodes keep their version, ' +

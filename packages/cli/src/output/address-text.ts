@@ -11,7 +11,7 @@ export function isAddress(text: string): boolean {
   return /[/:]/.test(text);
 }
 
-/** Undefined for a text that is none. Without a scheme it is http://, and a path alone may be at any host. */
+/** Returns undefined for an invalid URL. The scheme defaults to http, and the host to localhost. */
 export function urlOf(text: string): URL | undefined {
   const whole = /^[a-z]+:\/\//i.test(text) ? text : `http://${text.replace(/^\//, 'localhost/')}`;
   return URL.canParse(whole) ? new URL(whole) : undefined;
@@ -19,10 +19,10 @@ export function urlOf(text: string): URL | undefined {
 
 export interface AddressReport {
   readonly address: string;
-  /** Null where no service takes it. */
+  /** Null if no route matches. */
   readonly service: string | null;
   readonly route: string | null;
-  /** What the service's settings do, in their order; the first that ends with a status answers the request. */
+  /** What the service's settings do, in their order; the first one with a status responds to the request. */
   readonly settings: readonly string[];
   readonly nodes: readonly { readonly node: string; readonly state: string }[];
   readonly requests: BalancerState['requests'][number] | null;

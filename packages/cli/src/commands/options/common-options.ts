@@ -106,7 +106,7 @@ export const envRemoval = list(
   }),
 );
 
-export const dryRun = flag({ description: 'Print the plan, and change nothing' });
+export const dryRun = flag({ description: 'Print the plan without applying it' });
 
 export const json = flag({ description: 'Print JSON' });
 

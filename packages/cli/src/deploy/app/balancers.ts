@@ -65,7 +65,7 @@ export async function balancerSpecs(
     );
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
-    const advice = `Free the port, or set another one under ${EXTENSION}: http, https-port, stats or the route's.`;
+    const advice = `Free the port, or set another one under ${EXTENSION}: http, https-port, stats or route.`;
     throw new CliError(error.code, error.message.replaceAll('--', ''), { advice, cause: error });
   }
 }

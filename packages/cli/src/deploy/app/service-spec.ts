@@ -49,7 +49,7 @@ export function completeSpec(service: AppService, inputs: SpecInputs): { spec: S
   const port = env[PORT] ?? (image.config && imagePort(image.config));
   if (port === undefined && image.config) {
     const exposed = portsOf(image.config);
-    const why = exposed.length === 0 ? 'exposes no port' : `exposes several: ${exposed.join(', ')}`;
+    const why = exposed.length === 0 ? 'exposes no port' : `exposes several ports: ${exposed.join(', ')}`;
     reject([EXTENSION, 'port'], `is missing, and the image ${why}. Set the app's port, or none for a worker`);
   }
   return { spec: { ...spec, env: port === undefined ? env : { ...env, [PORT]: port } }, problems };

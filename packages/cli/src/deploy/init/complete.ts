@@ -79,7 +79,7 @@ function extendedService(draft: Draft, service: string): unknown {
 function refusal(reason: string, { changes }: Draft): CliError {
   return new CliError('FILE_UNFIT', `the Compose file was not changed, because ${reason}`, {
     advice: [
-      'Make these changes by hand. Keep them out of what other services inherit:',
+      'Make these changes manually. Keep them out of what other services inherit:',
       ...changes.map((change) => `  ${change}`),
     ],
   });

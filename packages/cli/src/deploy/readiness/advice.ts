@@ -19,7 +19,7 @@ export function notReadyAdvice(reasons: readonly string[], readyTimeoutMs: numbe
   const longer = Math.min(3600, Math.max(300, (5 * readyTimeoutMs) / 1000));
   return [
     ...specific.map(([, advice]) => advice),
-    `If the app needs more time to start, such as for a migration, allow it: --ready-limit ${longer}.`,
+    `If the app needs more time to start, such as for a migration, raise the timeout: --ready-limit ${longer}.`,
   ];
 }
 

@@ -34,7 +34,7 @@ export async function convergeOrRestore(
       (second: unknown) => {
         if (!(second instanceof CliError)) throw second;
         return [
-          `Returning to release ${fallback.number} failed: ${second.message}. Try \`rollcall rollback\`.`,
+          `The rollback to release ${fallback.number} failed: ${second.message}. Try \`rollcall rollback\`.`,
         ];
       },
     );

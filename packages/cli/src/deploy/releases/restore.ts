@@ -68,7 +68,7 @@ export async function planRestoration(
       .filter((key) => !targets.some((each) => isSameService(each, key)))
       .map(
         ({ service }) =>
-          `${service} has data, so it stays as it is, although release ${release.number} did not have its image.`,
+          `${service} has data, so it is not rolled back, although its image is not part of release ${release.number}.`,
       ),
   };
 }

@@ -51,7 +51,7 @@ export async function configureSwarm(
   }
   for (const host of hosts) {
     if (host.state === 'down' && host.isMember)
-      progress.warn(`the host ${host.name} is down, and misses this deploy.`);
+      progress.warn(`the host ${host.name} is down, so this deploy skips it.`);
     for (const problem of versionProblems(host, settings.encrypted === true))
       progress.warn(`${host.name}: ${problem}.`);
   }

@@ -100,7 +100,7 @@ export async function setHostDrained(name: string, isDrained: boolean, context: 
   );
   if (isDrained && stranded) {
     throw new CliError('USAGE', `no other host can run the nodes of ${nodeSpec(stranded.Spec)?.service}`, {
-      advice: 'See the hosts in `rollcall ps`.',
+      advice: 'Check the hosts with `rollcall ps`.',
     });
   }
   if (!isDrained && host.state !== 'ready') {
