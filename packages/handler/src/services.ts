@@ -14,6 +14,12 @@ const LOG_SHIPPING_MAIN = '/opt/rollcall/node_modules/@rollcall/log-shipping/dis
 /** Saves memory in lightly loaded processes, with a smaller young generation and fewer V8 threads. */
 const SMALL_HEAP = ['--max-semi-space-size=1', '--v8-pool-size=1'];
 
+/**
+ * Node deadlocks on exit if a background compilation is waiting for a garbage collection, which
+ * `--optimize-for-size` makes far more likely (https://github.com/nodejs/node/issues/54918).
+ */
+const COMPILE_ON_MAIN_THREAD = ['--no-concurrent-sparkplug', '--no-concurrent-recompilation'];
+
 /** A backend's handler does too little work to justify the 3 MB that V8's JIT compilers cost. */
 const BACKEND_HANDLER = [NODE, ...SMALL_HEAP, '--no-opt', '--no-maglev', '--no-sparkplug', HANDLER_MAIN];
 
@@ -21,7 +27,9 @@ const BACKEND_HANDLER = [NODE, ...SMALL_HEAP, '--no-opt', '--no-maglev', '--no-s
  * A balancer's handler needs the JIT compilers because it counts every request. Without
  * `--optimize-for-size`, V8 does not shrink the heap after a burst.
  */
-const HANDLER = [NODE, ...SMALL_HEAP, '--optimize-for-size', HANDLER_MAIN];
+const HANDLER = [NODE, ...SMALL_HEAP, ...COMPILE_ON_MAIN_THREAD, '--optimize-for-size', HANDLER_MAIN];
+
+const LOG_SHIPPING = [NODE, ...SMALL_HEAP, ...COMPILE_ON_MAIN_THREAD, LOG_SHIPPING_MAIN];
 
 /** The stop timeout for services that exit after the drain. */
 const STOP_TIMEOUT: StopLimit = {
@@ -78,7 +86,7 @@ export const nodeServices: readonly Service[] = [
   // I/O.
   defineService({
     name: WRITER,
-    command: [NODE, ...SMALL_HEAP, LOG_SHIPPING_MAIN, 'write', LOG_SHIPPING_FILE],
+    command: [...LOG_SHIPPING, 'write', LOG_SHIPPING_FILE],
     isNodePart: true,
     stop: { order: 'last', limitMs: LOGS_STOP_MS },
     log: 'collector',
@@ -86,7 +94,7 @@ export const nodeServices: readonly Service[] = [
   }),
   defineService({
     name: SHIPPER,
-    command: [NODE, ...SMALL_HEAP, LOG_SHIPPING_MAIN, 'ship', LOG_SHIPPING_FILE],
+    command: [...LOG_SHIPPING, 'ship', LOG_SHIPPING_FILE],
     isNodePart: true,
     stop: { order: 'last', limitMs: LOGS_STOP_MS },
     log: 'prefixed',

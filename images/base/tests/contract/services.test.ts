@@ -3,6 +3,13 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Containers, image, SCANDIR, untilRunning } from '../image-under-test.ts';
 import { promised } from '../promised.ts';
 
+/** Lowers the heap's limit with a collection, queues more machine code than fits, and exits at once. */
+const EXIT_WHILE_COMPILING = `gc();
+const body = 'if (a) {' + 'sum += a.x * 3;'.repeat(1000) + '} return sum';
+const functions = Array.from({ length: 150 }, (_, index) => new Function('a', 'let sum = ' + index + ';' + body));
+for (let round = 0; round < 30; round++) for (const each of functions) each();
+process.exit(0);`;
+
 /** The tests build on each other: each starts from the state that the previous one left. */
 describe(`${image}, run by any user`, () => {
   let containers: Containers;
@@ -19,6 +26,13 @@ describe(`${image}, run by any user`, () => {
     const { stdout } = await container.exec(['ls', SCANDIR]);
     expect(stdout.trim().split('\n')).toEqual([...promised.services].sort());
     expect((await container.exec(['cat', '/proc/1/comm'])).stdout).toBe('s6-svscan\n');
+  });
+
+  it('runs the handler with options that let Node exit during a compilation', async () => {
+    const { stdout } = await container.exec(['cat', `/proc/${await pidOf(container, 'handler')}/cmdline`]);
+    const node = stdout.split('\0').filter((word, index) => index === 0 || word.startsWith('--'));
+    const command = [...node, '--expose-gc', '--eval', EXIT_WHILE_COMPILING];
+    expect(await container.exec(['timeout', '-s', 'KILL', '60', ...command])).toMatchObject({ exitCode: 0 });
   });
 
   it('drains before it leaves the cluster, warns of nothing, and names the service in every line', async () => {
