@@ -88,6 +88,18 @@ beforeEach(async () => {
 });
 afterEach(() => rm(directory, { recursive: true }));
 
+it.each([
+  ['  http-request lua.apply_settings if TRUE', true],
+  ['  # http-request lua.apply_settings', false],
+  ['{{!\n  http-request lua.apply_settings\n}}', false],
+])('reports whether a template with %j applies service settings: %s', async (rule, applies) => {
+  wanted = template(`first\n${rule}`);
+  await update();
+  await startHaproxy();
+  await update();
+  expect(updater.appliesSettings).toBe(applies);
+});
+
 describe('at the first start', () => {
   it('writes the configuration that HAProxy waits for, without a reload', async () => {
     await update();

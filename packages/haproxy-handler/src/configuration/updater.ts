@@ -24,6 +24,8 @@ export interface UpdaterOptions extends ConfigurationFileOptions, Omit<ServiceBa
 /** A configuration counts as faulty once HAProxy has exited this many times without responding. */
 const FAILED_STARTS_MAX = 3;
 
+const SETTINGS_RULE = /^[ \t]*http-request[ \t]+lua\.apply_settings\b/m;
+
 /** A configuration in the file that HAProxy does not run yet. */
 interface Trial {
   readonly configuration: Configuration;
@@ -216,13 +218,13 @@ export class ConfigurationUpdater {
     await service.up();
   }
 
-  async #accept({ template, heldPorts }: Configuration): Promise<void> {
+  async #accept({ template, text, heldPorts }: Configuration): Promise<void> {
     const { lastKnownGood } = this.#options;
     // The new template may support backends that the previous one lacked.
     if ((await lastKnownGood.load())?.text !== template.text) this.backends.retryUnavailable();
     this.#trial = undefined;
     this.#acceptsHeldPorts = heldPorts.length > 0;
-    this.#appliesSettings = template.text.includes('lua.apply_settings');
+    this.#appliesSettings = SETTINGS_RULE.test(text);
     await lastKnownGood.save(template);
   }
 
