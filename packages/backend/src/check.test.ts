@@ -94,6 +94,17 @@ describe('an HTTP check', () => {
   });
 });
 
+it.each(['http', 'h2c'] as const)('an %s check identifies itself', async (protocol) => {
+  const agents: unknown[] = [];
+  const respond = ({ headers }: { headers: IncomingHttpHeaders }, response: { end(): unknown }) => {
+    agents.push(headers['user-agent']);
+    response.end();
+  };
+  const port = await listening(protocol === 'h2c' ? createHttp2Server(respond) : createHttpServer(respond));
+  await checkApp({ ...home, protocol }, port, never);
+  expect(agents).toEqual(['rollcall-check']);
+});
+
 describe.each(['http', 'h2c'] as const)('an %s check that is redirected to HTTPS', (protocol) => {
   /** An app that responds with `status` to what a proxy received over HTTPS, and redirects the rest. */
   function forcingHttps(status: number, location = 'https://shop.test/'): Promise<number> {

@@ -3,6 +3,9 @@ import { http, isMachineBusy } from '@rollcall/handler';
 import { type Check, endAfter } from '@rollcall/membership';
 import type { BackendConfig, StatusRange } from './variables.ts';
 
+/** Apps can use this to keep health checks out of their access logs. */
+const USER_AGENT = 'rollcall-check';
+
 export type CheckResult = { readonly passed: true } | FailedCheck;
 
 export const PASSED: CheckResult = { passed: true };
@@ -152,7 +155,7 @@ function requestHttp1(
 ): Promise<CheckResponse | FailedCheck> {
   const { path, method = 'GET', protocol } = check;
   return new Promise((resolve) => {
-    const headers = { host: hostFor(check, port), 'user-agent': 'rollcall-check', ...forwarded };
+    const headers = { host: hostFor(check, port), 'user-agent': USER_AGENT, ...forwarded };
     const options = { host, port, path, method, headers, agent: false, signal };
     // Like the balancers, the check does not verify the certificate. Few apps need node:https or node:http2,
     // so both are loaded lazily.
@@ -196,6 +199,7 @@ function requestHttp2(
       ':method': method,
       ':path': path,
       ':authority': hostFor(check, port),
+      'user-agent': USER_AGENT,
       ...forwarded,
     });
     stream
