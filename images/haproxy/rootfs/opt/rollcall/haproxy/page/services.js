@@ -71,7 +71,8 @@ function trafficCells(requests) {
 
 function nodeRows({ node, status, address, port, inFlight }, history = []) {
   const key = `node:${node}`;
-  const summary = row(toggleButton(key, node), badge(status), `${address}:${port}`, String(inFlight));
+  const host = address.includes(':') ? `[${address}]` : address;
+  const summary = row(toggleButton(key, node), badge(status), `${host}:${port}`, String(inFlight));
   if (!isOpen(key)) return [summary];
   const events = history.toReversed().map(({ at, what, cause }) => {
     const time = element('time', { dateTime: at, className: 'quiet' }, new Date(at).toLocaleTimeString());
