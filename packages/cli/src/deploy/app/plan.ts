@@ -3,7 +3,8 @@
 import type { Cluster } from '../../cluster/cluster.ts';
 import { rejectComposeCluster } from '../../cluster/compose-guard.ts';
 import { type SecretTexts, versionSecrets } from '../../cluster/secrets.ts';
-import { differences, type FoundContainer, isOpen, type Spec } from '../../model/container.ts';
+import { type FoundContainer, isOpen, type Spec } from '../../model/container.ts';
+import { differences } from '../../model/differences.ts';
 import { balancerName } from '../../model/names.ts';
 import { newestNode } from '../../model/nodes.ts';
 import { whyPinned } from '../../model/swarm.ts';

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { differences, type Spec } from '../../model/container.ts';
+import type { Spec } from '../../model/container.ts';
+import { differences } from '../../model/differences.ts';
 import { withServiceNames } from './service-names.ts';
 
 const web: Spec = { image: 'app', service: 'web', routes: ['/'], env: { ROLLCALL_PORT: '3000' } };

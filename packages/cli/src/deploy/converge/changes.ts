@@ -1,5 +1,6 @@
 /** Compares the services of an app with the running containers. */
-import { differences, type FoundContainer, isLive, isPlaceholder } from '../../model/container.ts';
+import { type FoundContainer, isLive, isPlaceholder } from '../../model/container.ts';
+import { differences } from '../../model/differences.ts';
 import { groupBySlot } from '../../model/nodes.ts';
 import { containersOf, type ServiceKey, type ServiceTarget } from './target.ts';
 

@@ -1,7 +1,8 @@
 /** Plain containers run their image as it is. There is never more than one running for a service. */
 import { allContainers } from '../../cluster/cluster.ts';
 import { withEqualImage } from '../../images/retention/equal-images.ts';
-import { type DesiredContainer, differences, type FoundContainer, isLive } from '../../model/container.ts';
+import { type DesiredContainer, type FoundContainer, isLive } from '../../model/container.ts';
+import { differences } from '../../model/differences.ts';
 import { CliError } from '../../model/errors.ts';
 import { plainContainers } from '../../model/labels.ts';
 import { defaultPrefix, freeNames } from '../../model/names.ts';

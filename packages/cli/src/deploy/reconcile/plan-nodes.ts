@@ -1,10 +1,5 @@
-import {
-  type DesiredContainer,
-  differences,
-  type FoundContainer,
-  isLive,
-  isPlaceholder,
-} from '../../model/container.ts';
+import { type DesiredContainer, type FoundContainer, isLive, isPlaceholder } from '../../model/container.ts';
+import { differences } from '../../model/differences.ts';
 import { isAnonymous } from '../../model/mounts.ts';
 import { byNumber, freeNames, isNumbered } from '../../model/names.ts';
 import { groupBySlot, type Slot } from '../../model/nodes.ts';

@@ -1,12 +1,12 @@
 import {
   type DesiredContainer,
-  differences,
   type FoundContainer,
   isLive,
   isOpen,
   isScalable,
   samePublished,
 } from '../../model/container.ts';
+import { differences } from '../../model/differences.ts';
 import { balancerName, STAND_IN } from '../../model/names.ts';
 import type { DesiredPlain } from '../plain/reconcile.ts';
 import { type DesiredNodes, planNodes } from './plan-nodes.ts';

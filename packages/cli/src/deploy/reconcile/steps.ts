@@ -1,5 +1,6 @@
 /** The steps of a plan. */
-import { type DesiredContainer, differences, type FoundContainer, type Spec } from '../../model/container.ts';
+import type { DesiredContainer, FoundContainer, Spec } from '../../model/container.ts';
+import { differences } from '../../model/differences.ts';
 import type { Order } from '../../model/order.ts';
 
 export type Step =

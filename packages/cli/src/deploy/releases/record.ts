@@ -1,7 +1,8 @@
 /** Records the state of a cluster as a release. */
 import type { Cluster } from '../../cluster/cluster.ts';
 import { collectSecrets } from '../../cluster/secrets.ts';
-import { differences, type FoundContainer, type Spec } from '../../model/container.ts';
+import type { FoundContainer, Spec } from '../../model/container.ts';
+import { differences } from '../../model/differences.ts';
 import { releaseName } from '../../model/release-name.ts';
 import { countOf } from '../converge/changes.ts';
 import { runsSource } from '../converge/running-image.ts';

@@ -1,7 +1,8 @@
 /** A release, as the history stores it. */
 import { isDeepStrictEqual } from 'node:util';
 import * as v from 'valibot';
-import { differences, type FoundContainer, type Spec } from '../../model/container.ts';
+import type { FoundContainer, Spec } from '../../model/container.ts';
+import { differences } from '../../model/differences.ts';
 import { specSchema } from '../../model/labels.ts';
 import { containersOf, isSameService, type ServiceKey, serviceKeys } from '../converge/target.ts';
 

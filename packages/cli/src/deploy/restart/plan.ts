@@ -1,9 +1,5 @@
-import {
-  type DesiredContainer,
-  differences,
-  type FoundContainer,
-  isScalable,
-} from '../../model/container.ts';
+import { type DesiredContainer, type FoundContainer, isScalable } from '../../model/container.ts';
+import { differences } from '../../model/differences.ts';
 import { CliError } from '../../model/errors.ts';
 import { freeNames, prefixOf } from '../../model/names.ts';
 import { groupBySlot, serviceNodes } from '../../model/nodes.ts';

@@ -11,8 +11,9 @@ import {
 import { excludedHosts, withPlacement } from '../../engine/swarm/placement.ts';
 import { endpointPorts, nodeTemplate } from '../../engine/swarm/task-template.ts';
 import { IMAGE_LABEL, labelOf } from '../../engine/swarm/tasks.ts';
-import { type DesiredContainer, differences, type Spec } from '../../model/container.ts';
+import type { DesiredContainer, Spec } from '../../model/container.ts';
 import { WATCH_SECONDS } from '../../model/defaults.ts';
+import { differences } from '../../model/differences.ts';
 import { CLUSTER_LABEL, specInLabels } from '../../model/labels.ts';
 import { balancerName } from '../../model/names.ts';
 import { isActive, swarmServiceName } from '../../model/swarm.ts';

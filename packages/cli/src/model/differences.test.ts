@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { differences, type Spec } from './container.ts';
+import type { Spec } from './container.ts';
+import { differences } from './differences.ts';
 
 const published = { bind: '127.0.0.1', http: 8080, stats: 1936, statsBind: '127.0.0.1' };
 
