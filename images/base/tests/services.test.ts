@@ -7,15 +7,10 @@ import { startReport, statuses } from './test-role/reports.ts';
 // Characters and words that are special to execline, xargs, a shell or the service's own script.
 const special = fc.constantFrom(...'\\$}{"\'` #*\n\t-=;|&é', 'path', 'words', 'directory', `\${path}`, '\\$');
 const configured: Configured = {
-  args: [
-    '',
-    '-x',
-    '--',
-    ...fc.sample(fc.string({ unit: special, maxLength: 12 }), { seed: 7373, numRuns: 200 }),
-  ],
+  args: ['', '-x', '--', ...fc.sample(fc.string({ unit: special, maxLength: 12 }), { numRuns: 200 })],
   environment: Object.fromEntries(
     fc
-      .sample(fc.string({ unit: special, maxLength: 12 }), { seed: 7373, numRuns: 20 })
+      .sample(fc.string({ unit: special, maxLength: 12 }), { numRuns: 20 })
       .map((text, i) => [`TEST_${i}`, text]),
   ),
 };

@@ -160,7 +160,7 @@ describe('`rollcall why` and HAProxy agree', () => {
       fc.array(part, { maxLength: 4 }),
     );
     const outcomes = new Set<unknown>();
-    for (const [host, parts] of fc.sample(target, { seed: 30, numRuns: 400 })) {
+    for (const [host, parts] of fc.sample(target, { numRuns: 400 })) {
       const path = `/${parts.flat().join('')}`;
       const result = await outcome(`${host}${path}`, services);
       outcomes.add(result);

@@ -77,7 +77,7 @@ describe("a node's configuration", () => {
         if (isVerbatim) verbatim += 1;
         expect(problems({ ROLLCALL_APP_PORT: text }) === 'none').toBe(isVerbatim);
       }),
-      { seed: 17, numRuns: 300 },
+      { numRuns: 300 },
     );
     expect(verbatim).toBeGreaterThan(10);
   });

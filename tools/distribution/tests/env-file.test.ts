@@ -20,12 +20,10 @@ const value = fc.oneof(
   fc.tuple(text(...BACKSLASHES, "\\'", '"', '\n'), comment).map(([inner, rest]) => `'${inner}'${rest}`),
 );
 const definition = fc.tuple(fc.constantFrom('', '  ', 'export '), fc.constantFrom('=', ' = '), value);
-const definitions = fc
-  .sample(definition, { seed: 29, numRuns: 2_000 })
-  .map(([prefix, equals, rest], index) => ({
-    name: `V${index}`,
-    text: `${prefix}V${index}${equals}${rest}\n`,
-  }));
+const definitions = fc.sample(definition, { numRuns: 2_000 }).map(([prefix, equals, rest], index) => ({
+  name: `V${index}`,
+  text: `${prefix}V${index}${equals}${rest}\n`,
+}));
 
 let stage: Stage;
 beforeAll(async () => {

@@ -8,8 +8,6 @@ import {
   parseUlimit,
 } from './container-options.ts';
 
-const SEED = { seed: 29 };
-
 describe('--add-host', () => {
   it('accepts any address in each spelling of Docker', () => {
     const address = fc.oneof(fc.ipV4(), fc.ipV6());
@@ -17,7 +15,7 @@ describe('--add-host', () => {
     const property = fc.property(fc.domain(), address, spelling, (host, ip, [separator, hasBrackets]) => {
       expect(parseExtraHost(`${host}${separator}${hasBrackets ? `[${ip}]` : ip}`)).toEqual([host, ip]);
     });
-    fc.assert(property, SEED);
+    fc.assert(property);
     expect(parseExtraHost('Host.Docker.Internal:host-gateway')).toEqual([
       'host.docker.internal',
       'host-gateway',
@@ -39,7 +37,7 @@ describe('--ulimit', () => {
       expect(parseUlimit(`nofile=${soft}:${hard}`)).toEqual(expected);
       expect(parseUlimit(`core=${soft}`)).toEqual(['core', { soft, hard: soft }]);
     });
-    fc.assert(property, SEED);
+    fc.assert(property);
   });
 
   it.each(['nofile', 'files=1', 'nofile=1k', 'nofile=1:2:3', 'nofile=-2'])('rejects %j', (text) =>
@@ -54,7 +52,7 @@ describe('--tmpfs', () => {
       const text = `/${names.join('//')}/${options && `:${options}`}`;
       expect(parseTmpfs(text)).toEqual([`/${names.join('/')}`, options]);
     });
-    fc.assert(property, SEED);
+    fc.assert(property);
   });
 
   it.each(['', 'tmp', '/', '/tmp/..', '/tmp:size=1m, rw'])('rejects %j', (text) =>

@@ -9,7 +9,7 @@ import { integer, pairs } from './options.ts';
 import { parseBytes } from './parse-bytes.ts';
 import { parseMemory, parseSecret, parseVolume } from './run-options.ts';
 
-const SEED = { seed: 31, numRuns: 300 };
+const RUNS = { numRuns: 300 };
 const MIB = 1024 ** 2;
 
 describe('parseVolume', () => {
@@ -33,7 +33,7 @@ describe('parseVolume', () => {
       expect(parseVolume(volume)).toBe(volume);
       expect(volumeTarget(volume)).toBe(target);
     });
-    fc.assert(property, SEED);
+    fc.assert(property, RUNS);
   });
 
   it('rejects a relative target and an unknown option', () => {
@@ -41,7 +41,7 @@ describe('parseVolume', () => {
       expect(parseVolume(`${given}:${names.join('/')}`)).toBeUndefined();
       expect(parseVolume(`${given}:/${names.join('/')}:readonly`)).toBeUndefined();
     });
-    fc.assert(property, SEED);
+    fc.assert(property, RUNS);
   });
 });
 
@@ -57,14 +57,14 @@ describe('sizes', () => {
         expect(parseBytes(isUpper ? text.toUpperCase() : text)).toBe((halves / 2) * 1024 ** (unit + 1));
       },
     );
-    fc.assert(property, SEED);
+    fc.assert(property, RUNS);
   });
 
   it('are valid memory limits from 6 MiB on, and at 0', () => {
     const property = fc.property(fc.nat(12 * MIB), (bytes) => {
       expect(parseMemory(`${bytes}`)).toBe(bytes === 0 || bytes >= 6 * MIB ? bytes : undefined);
     });
-    fc.assert(property, { ...SEED, examples: [[0], [6 * MIB - 1], [6 * MIB]] });
+    fc.assert(property, { ...RUNS, examples: [[0], [6 * MIB - 1], [6 * MIB]] });
   });
 });
 
@@ -78,7 +78,7 @@ describe('parseSecret', () => {
         expect(parseSecret(text)).toEqual({ name: id, file: path });
       }
     });
-    fc.assert(property, SEED);
+    fc.assert(property, RUNS);
   });
 
   it('rejects a name that would leave /run/secrets', () => {
@@ -87,7 +87,7 @@ describe('parseSecret', () => {
         expect(parseSecret(`id=${outside},src=${path}`)).toBeUndefined();
       }
     });
-    fc.assert(property, SEED);
+    fc.assert(property, RUNS);
   });
 });
 
@@ -102,14 +102,14 @@ it('parseAddress gives every spelling of an address the same canonical form', ()
     expect(parseAddress(`[${padded.join(':')}]`)).toBe(canonical);
     expect(parseAddress(`${canonical}%eth0`)).toBeUndefined();
   });
-  fc.assert(property, SEED);
+  fc.assert(property, RUNS);
 });
 
 it('parseCapability ignores case and the CAP_ prefix', () => {
   const property = fc.property(fc.stringMatching(/^[D-Z][A-Z_]{1,20}$/), (name) => {
     expect([name.toLowerCase(), `CAP_${name}`].map(parseCapability)).toEqual([name, name]);
   });
-  fc.assert(property, SEED);
+  fc.assert(property, RUNS);
 });
 
 it('an integer option accepts exactly its range', () => {
@@ -119,7 +119,7 @@ it('an integer option accepts exactly its range', () => {
     if (value >= 5 && value <= 15) expect(read()).toBe(value);
     else expect(read).toThrow('an integer from 5 to 15');
   });
-  fc.assert(property, SEED);
+  fc.assert(property, RUNS);
 });
 
 it('a NAME=VALUE option keeps any value verbatim', () => {
@@ -128,5 +128,5 @@ it('a NAME=VALUE option keeps any value verbatim', () => {
   const property = fc.property(fc.stringMatching(/^[A-Z][\w.]{0,10}$/), value, (name, text) => {
     expect(parse([`${name}=${text}`], '--env')).toEqual({ [name]: text });
   });
-  fc.assert(property, SEED);
+  fc.assert(property, RUNS);
 });

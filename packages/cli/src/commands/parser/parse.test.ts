@@ -70,5 +70,5 @@ it('options keep their values in any order, with or without an equals sign', asy
       expect(await valuesOf('up', ...words, '--', ...command)).toMatchObject(expected);
     },
   );
-  await fc.assert(property, { seed: 31, numRuns: 30 });
+  await fc.assert(property, { numRuns: 30 });
 });

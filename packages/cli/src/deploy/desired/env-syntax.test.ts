@@ -68,6 +68,6 @@ it('reads back any variables in quotes', () => {
       );
       expect(parse(lines.join('')).variables).toEqual({ ...variables });
     }),
-    { seed: 20, numRuns: 300 },
+    { numRuns: 300 },
   );
 });

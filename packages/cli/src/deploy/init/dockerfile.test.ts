@@ -29,7 +29,7 @@ it('reads the ports of the target stage, however they are spread over lines', ()
       expect(parseDockerfile(text, `s${at}`)).toMatchObject({ baseImage: `image${at}`, ports: stages[at] });
     },
   );
-  fc.assert(property, { seed: 1 });
+  fc.assert(property);
 });
 
 it.each([

@@ -35,7 +35,7 @@ it('sets keys in any style, and changes no other data', () => {
       services: { web: { ...web, 'x-rollcall': { route } }, db },
     });
   });
-  fc.assert(property, { seed: 1 });
+  fc.assert(property);
 });
 
 it('comments out exactly one key', () => {
@@ -43,7 +43,7 @@ it('comments out exactly one key', () => {
     fc.pre(!isFlow && Object.keys(web).length > 0);
     expect(readData(commentOut(yaml, ['services', 'web', 'ports']))).toEqual({ services: { web, db } });
   });
-  fc.assert(property, { seed: 1 });
+  fc.assert(property);
 });
 
 it.each([

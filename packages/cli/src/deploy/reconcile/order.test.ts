@@ -133,6 +133,6 @@ it('never runs two nodes on one volume and never loses one, wherever updates are
       expect(running().sort()).toEqual(mounts.map(({ source }) => source));
       expect(simulation.containers).toHaveLength(mounts.length);
     }),
-    { seed: 29, numRuns: 2_000 },
+    { numRuns: 2_000 },
   );
 });

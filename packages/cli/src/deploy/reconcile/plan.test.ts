@@ -355,7 +355,6 @@ it('always ends as desired, and never has fewer nodes serving meanwhile than bef
       expect(end.every(({ spec }) => spec === newWeb)).toBe(true);
       expect(plan(end, wanted)).toEqual([]);
     }),
-    { seed: 29 },
   );
 });
 
@@ -390,7 +389,6 @@ it('keeps the number of nodes, wherever and however often updates are interrupte
       }
       expect(found.map(({ spec }) => spec?.env)).toEqual(Array(count).fill({ A: '1' }));
     }),
-    { seed: 29 },
   );
 });
 

@@ -28,7 +28,6 @@ it('rolls back fewer than 1 in 200 deploys that change nothing, at any error rat
   const CHECKS = 20;
   const perCheck = 10;
   const draws = fc.sample(fc.noBias(fc.nat(999)), {
-    seed: 29,
     numRuns: DEPLOYS * (100 + 2 * CHECKS * perCheck),
   });
   let rollbacks = 0;

@@ -193,7 +193,7 @@ it('reports all problems at once, each with the file that has the key', () => {
 });
 
 describe('properties', () => {
-  const options = { seed: 32, numRuns: 300 };
+  const options = { numRuns: 300 };
 
   it('any value under a key is compiled or rejected, and is never repeated in a problem', () => {
     const keys = [

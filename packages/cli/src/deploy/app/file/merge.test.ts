@@ -55,6 +55,6 @@ it('a value that looks like a number keeps its text', () => {
     fc.property(numeric, (text) => {
       expect(String((parseResolved(`A: ${text}`, true) as { A: unknown }).A)).toBe(text);
     }),
-    { seed: 32, numRuns: 300 },
+    { numRuns: 300 },
   );
 });
