@@ -8,7 +8,7 @@ import { expect, onTestFinished, test } from 'vitest';
 const workspace = fileURLToPath(new URL('../../..', import.meta.url));
 
 /** The imports of package `to` in package `from` that the workspace's linter rejects. */
-async function refused(imports: [from: string, to: string][]): Promise<[string, string][]> {
+async function rejected(imports: [from: string, to: string][]): Promise<[string, string][]> {
   const directory = await mkdtemp(join(tmpdir(), 'rollcall-'));
   onTestFinished(() => rm(directory, { recursive: true }));
   await cp(join(workspace, 'biome.json'), join(directory, 'biome.json'));
@@ -42,6 +42,9 @@ test('packages import only packages of lower layers', async () => {
     ['certificates', 'membership'],
     ['certificates', 'haproxy-handler'],
     ['membership', 'cli'],
+    ['service-settings', 'haproxy-handler'],
+    ['docker', 'images'],
+    ['images', 'cli'],
     ['handler', 'haproxy-handler'],
     ['handler', 'cli'],
     ['handler', 'backend'],
@@ -70,8 +73,10 @@ test('packages import only packages of lower layers', async () => {
     ['webapp-handler', 'backend'],
     ['webapp-handler', 'membership'],
     ['cli', 'webapp-handler'],
+    ['service-settings', 'membership'],
+    ['images', 'docker'],
     ['cli', 'backend'],
     ['cli', 'handler'],
   ];
-  expect(await refused([...right, ...wrong])).toEqual(wrong);
+  expect(await rejected([...right, ...wrong])).toEqual(wrong);
 });
