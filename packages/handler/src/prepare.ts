@@ -34,7 +34,7 @@ function requireName(name: string): void {
 async function ownAddress({ join: seeds, advertise }: Settings): Promise<string | undefined> {
   const all = ownAddresses();
   const [own, ...more] = all;
-  if (advertise !== undefined) return all.find((each) => advertise.startsWith(each)) ?? own;
+  if (advertise !== undefined) return all.find((each) => each === advertise.split(':')[0]) ?? own;
   if (more.length === 0) return own;
   return await addressTowards(seeds, () => {
     const msg = `several networks: waiting for ${seeds.join(', ')} (ROLLCALL_JOIN) to resolve, to find the cluster's network; set ROLLCALL_ADVERTISE to start immediately`;
