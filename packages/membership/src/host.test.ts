@@ -20,6 +20,7 @@ it.each([
   ['shop.localhost', false],
   ['nas', false],
   ['printer.home.arpa', false],
+  ['shop.alt', false],
 ])('%s is public: %s', (host, expected) => {
   expect(isPublicHost(host)).toBe(expected);
 });

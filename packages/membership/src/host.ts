@@ -2,7 +2,7 @@ import { isIP } from 'node:net';
 import { INTERNAL_ROUTE, type Route, tcpPortOf } from './route.ts';
 
 /** Special-use domains (RFC 6761, 6762, 8375, 9476) and single-label names. */
-const PRIVATE = /^[^.]+$|\.(localhost|local|internal|test|example|invalid|home\.arpa)$/;
+const PRIVATE = /^[^.]+$|\.(localhost|local|internal|test|example|invalid|alt|home\.arpa)$/;
 
 /** Returns the host name of an HTTP route, or undefined if it has none or its host is an IP address. */
 export function hostOf(route: Route): string | undefined {
