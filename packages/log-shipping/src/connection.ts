@@ -23,7 +23,7 @@ export class Connection {
       socket.once('error', reject);
       socket.once('timeout', () => socket.destroy(new Error('no response')));
     });
-    return new Connection(socket);
+    return new Connection(socket.removeAllListeners('timeout'));
   }
 
   private constructor(socket: Socket) {
