@@ -132,8 +132,20 @@ async function cutOffDatabaseHost(untilSwarmReacts: () => Promise<void>) {
   const harmed = await harmedBy(cut, [two, three]);
   await app.succeed('deploy');
   expect(await databases()).toEqual(before);
-  expect(await app.succeed('exec db -- cat /data/starts')).toBe('start\nstart\nexit 0\n');
+  expect(await app.succeed('exec db -- cat /data/starts')).toBe('start\nstart\nstart\nexit 0\n');
   return { harmed, ...times };
+}
+
+/** Promotes the other hosts for the rest of the test. */
+async function useThreeManagers(): Promise<void> {
+  await one.docker('node', 'promote', 'two', 'three');
+  onTestFinished(async () => {
+    for (const [index, { name }] of [two, three].entries()) {
+      await one.docker('node', 'demote', name);
+      await untilManagers(2 - index, one);
+    }
+  });
+  await untilManagers(3, one);
 }
 
 async function untilNothingRuns(machine: Machine): Promise<void> {
@@ -316,37 +328,6 @@ test('a host that is killed costs only its requests in flight, blocks no command
   expect((await app.ps()).hostsOf('web')).toEqual(ALL);
 });
 
-test('the other hosts serve while the only manager is cut off, and its database never runs twice', async () => {
-  const { harmed, cutAt, restoredAt } = await cutOffDatabaseHost(async () => {
-    for (const machine of [two, three]) await untilHostIs('down', one, machine);
-    await untilReplacedAt(one);
-  });
-  // The manager took the other hosts for dead, so Swarm stops their tasks when it returns. The overlay network may take
-  // another half minute to reach the replacements.
-  const isAtRestart = ({ sentAt }: RequestRecord) =>
-    sentAt > restoredAt - 2_000 && sentAt < restoredAt + 60_000;
-  expectOnlyInFlight(
-    harmed.filter((request) => !isAtRestart(request)),
-    cutAt,
-  );
-});
-
-test('with three managers, the first is cut off and returns at the cost of its requests in flight', async () => {
-  await one.docker('node', 'promote', 'two', 'three');
-  onTestFinished(async () => {
-    for (const [index, { name }] of [two, three].entries()) {
-      await one.docker('node', 'demote', name);
-      await untilManagers(2 - index, one);
-    }
-  });
-  await untilManagers(3, one);
-  const { harmed, cutAt } = await cutOffDatabaseHost(async () => {
-    await untilHostIs('down', two, one);
-    await untilReplacedAt(two);
-  });
-  expectOnlyInFlight(harmed, cutAt);
-});
-
 test('the other hosts serve while the manager is down, and its database starts once when it returns', async () => {
   let killedAt = 0;
   const reboot = async () => {
@@ -361,6 +342,47 @@ test('the other hosts serve while the manager is down, and its database starts o
   await until('the database', () => app.run('exec db -- cat /data/starts'), {
     accept: (output) => output === 'start\nstart\nstart\nexit 0\n',
   });
+});
+
+test('the other hosts serve while the only manager is cut off, and its database never runs twice', async () => {
+  const { harmed, cutAt, restoredAt } = await cutOffDatabaseHost(async () => {
+    for (const machine of [two, three]) await untilHostIs('down', one, machine);
+    await untilReplacedAt(one);
+  });
+  // The manager took the other hosts for dead, so Swarm stops their tasks when it returns. Recovery has taken
+  // from 3 to 72 s.
+  const isAtRestart = ({ sentAt }: RequestRecord) =>
+    sentAt > restoredAt - 2_000 && sentAt < restoredAt + 120_000;
+  expectOnlyInFlight(
+    harmed.filter((request) => !isAtRestart(request)),
+    cutAt,
+  );
+});
+
+test('with three managers, the first is cut off and returns at the cost of its requests in flight', async () => {
+  await useThreeManagers();
+  const { harmed, cutAt } = await cutOffDatabaseHost(async () => {
+    await untilHostIs('down', two, one);
+    await untilReplacedAt(two);
+  });
+  expectOnlyInFlight(harmed, cutAt);
+});
+
+test('a database whose host boots without a Swarm leader stays stopped, and ps explains how to start it', async () => {
+  await useThreeManagers();
+  for (const { engine } of machines.all) await engine.container.kill();
+  await one.engine.container.start();
+  await until('Docker to give up on the database', async () => {
+    const id = await one.docker('ps', '--all', '--quiet', '--filter', `volume=${app.name}_data`);
+    return (await one.docker('inspect', '--format', '{{.State.Error}}', id)) !== '';
+  });
+  for (const { engine } of [two, three]) await engine.container.start();
+  await untilManagers(3, one);
+  await untilAllServe();
+  expect(await app.succeed('ps')).toMatch(/Docker could not start it: .*retry with `rollcall restart db`/);
+  await app.succeed('restart db');
+  expect(await app.succeed('exec db -- cat /data/starts')).toBe(`${'start\n'.repeat(4)}exit 0\n`);
+  await app.succeed('deploy');
 });
 
 test('every host serves the certificate of a CA that validates at only one of them', async () => {

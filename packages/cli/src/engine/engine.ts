@@ -26,6 +26,8 @@ export interface ContainerLife {
   /** The exit code of the last run; 0 if it never ran. */
   readonly exitCode: number;
   readonly outOfMemory: boolean;
+  /** Why the engine's last attempt to start it failed. */
+  readonly startError?: string;
   /** What Swarm reports about a task that is not running. */
   readonly taskStatus?: string;
   /** How often the engine has restarted it automatically. */

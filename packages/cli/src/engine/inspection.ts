@@ -35,6 +35,7 @@ export function asLife({ Created, State, RestartCount }: Inspected): ContainerLi
     createdAt: new Date(Created),
     exitCode: State.ExitCode,
     outOfMemory: State.OOMKilled,
+    ...(State.Error && { startError: State.Error }),
     restarts: RestartCount,
     startedAt: asDate(State.StartedAt),
     endedAt: asDate(State.FinishedAt),

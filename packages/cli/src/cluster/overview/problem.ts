@@ -42,6 +42,8 @@ export async function describeProblem(
     return withLastLine(`it keeps exiting${timesText(life.restarts)}`, engine, container);
   }
   const command = startCommand(container);
+  // A restart policy does not retry a failed start, such as on an overlay network while the Swarm has no leader.
+  if (life.startError) return `Docker could not start it: ${life.startError}; retry with \`${command}\``;
   if (state === 'created') return `it was never started; start it with \`${command}\``;
   if (life.exitCode === 0 && life.state === 'exited') return `it was stopped; start it with \`${command}\``;
   return withLastLine(endText(life), engine, container);
@@ -63,10 +65,12 @@ async function withLastLine(what: string, engine: Engine, { id }: FoundContainer
   return line === undefined ? what : `${what}: ${line}`;
 }
 
-/** Returns the command that starts a stopped node. */
+/** Returns the command that starts a stopped container. */
 export function startCommand(container: FoundContainer): string {
   const { spec, service = DEFAULT_SERVICE, isByHand, name } = container;
   if (isByHand) return `docker start ${name}`;
   if (isPlaceholder(container)) return `rollcall scale 1${serviceFlag(service)}`;
+  if (spec?.isJob) return 'rollcall deploy';
+  if (container.role === 'plain') return `rollcall restart ${service}`;
   return spec?.app ? `rollcall add ${spec.app.name}` : 'rollcall up';
 }
