@@ -51,7 +51,9 @@ export const maintenance = defineCommand({
     const [problem] = problems.flat();
     if (problem !== undefined) {
       throw new CliError('NODE_DOWN', `a balancer could not change the maintenance mode: ${problem}`, {
-        advice: 'Older balancers do not support maintenance mode. Run `rollcall upgrade`.',
+        advice: problem.includes('the limit of')
+          ? 'First take another service out of maintenance mode, with --undo.'
+          : 'Older balancers do not support maintenance mode. Run `rollcall upgrade`.',
       });
     }
     host.stdout.write(undo ? `${service} is out of maintenance\n` : `${service} is in maintenance\n`);

@@ -27,7 +27,7 @@ export function engineError(host: string, what: string, error: unknown): CliErro
   const words = engineMessage(error);
   if (isPortTaken(words)) {
     return new CliError('PORT_TAKEN', `the engine could not ${what}: ${words}`, {
-      advice: 'Choose other ports with --http and --stats.',
+      advice: 'Stop the program that uses the port, or choose another port, such as with --http or --stats.',
       cause: error,
     });
   }
