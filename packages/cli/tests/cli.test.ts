@@ -108,6 +108,13 @@ describe('scale', () => {
     await cluster.expectServedBy(['s1', 's3']);
   });
 
+  it('removes a drained node instead of the only one that serves', async () => {
+    await cluster.succeed('drain', 's1');
+    await cluster.succeed('scale', '1');
+    expect(Object.keys(await cluster.containers())).toEqual(['ha', 's3']);
+    await cluster.expectServedBy(['s3']);
+  });
+
   it('removes all nodes', async () => {
     await cluster.succeed('scale', '0');
     expect(await cluster.answering()).toEqual(['status 503']);

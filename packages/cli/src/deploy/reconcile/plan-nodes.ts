@@ -14,6 +14,8 @@ export interface DesiredNodes extends Pick<DesiredContainer, 'spec' | 'imageId'>
   readonly prefix: string;
   /** Whether outdated nodes are replaced. Otherwise only the number of nodes matters. */
   readonly replace: boolean;
+  /** The running nodes that serve no requests. Scaling down removes them before those that do. */
+  readonly unavailable?: ReadonlySet<string>;
 }
 
 type Named = Pick<DesiredContainer, 'node'>;
@@ -36,7 +38,10 @@ export function planNodes(
   // After an interrupted update, the up-to-date node keeps the slot. The others are removed once it is ready.
   const inOrder = found.toSorted((a, b) => Number(isCurrent(b)) - Number(isCurrent(a)) || liveFirst(a, b));
   const slots = groupBySlot(inOrder);
-  const current = slots.filter(({ first }) => isCurrent(first));
+  const isServing = ({ first }: Slot) => isLive(first) && !desired.unavailable?.has(first.node);
+  const current = slots
+    .filter(({ first }) => isCurrent(first))
+    .sort((a, b) => Number(isServing(b)) - Number(isServing(a)));
   // A node that does not run is replaced, not just removed, when its successor has to inherit its volumes.
   const outdated = slots.filter(
     ({ first }) => !isCurrent(first) && (isLive(first) || first.mounts.some(isAnonymous)),

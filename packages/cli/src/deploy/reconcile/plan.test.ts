@@ -400,3 +400,11 @@ it.each([
   const sidecar = backend('s3', { ...web, app: { name: 'shop', connected: true } });
   expect(texts(plan([backend('s1'), backend('s2'), sidecar], { services: [wanted] }))).toEqual(steps);
 });
+
+it('scales down by removing stopped nodes first, then unavailable ones', () => {
+  const found = [backend('s1', web, 'exited'), backend('s2'), backend('s3')];
+  const scaleTo = (count: number) =>
+    texts(plan(found, { services: [nodes(count, { unavailable: new Set(['s2']) })] }));
+  expect(scaleTo(2)).toEqual(['-s1']);
+  expect(scaleTo(1)).toEqual(['-s2 -s1']);
+});

@@ -22,6 +22,7 @@ import { replaceInPlace } from './replace-in-place.ts';
 import { requireRunnable } from './require-runnable.ts';
 import { isStoodIn, removeLeftoverStandIn } from './stand-in.ts';
 import { createdBy, type Step, stepSpecs } from './steps.ts';
+import { withUnavailable } from './unavailable.ts';
 
 /**
  * Changes a cluster to the desired one.
@@ -32,7 +33,8 @@ import { createdBy, type Step, stepSpecs } from './steps.ts';
 export async function reconcile(desired: DesiredCluster, context: DeployContext): Promise<Step[]> {
   const { engine, name, containers } = context;
   const wanted = [desired.balancers, desired.services, desired.sidecars].flatMap((each) => [...(each ?? [])]);
-  const steps = plan(await withEqualImages(containers, wanted, engine), desired);
+  const services = await Promise.all(desired.services.map((each) => withUnavailable(each, context)));
+  const steps = plan(await withEqualImages(containers, wanted, engine), { ...desired, services });
   const network = await engine.network(name);
   requireFreeNames(steps, network, context);
   const specs = steps.flatMap(stepSpecs);
