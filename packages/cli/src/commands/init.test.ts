@@ -48,6 +48,16 @@ x-rollcall:
 `);
 });
 
+it.each([
+  ['', true],
+  ['    healthcheck: { test: exit 0 }\n', false],
+])('recommends a health check for a service with %j: %s', async (key, isRecommended) => {
+  await write('compose.yaml', `services:\n  web:\n    image: shop\n    ports: ['80:8000']\n${key}`);
+  const { code, text } = await init();
+  expect(code).toBe(0);
+  expect(text.includes('Set x-rollcall.check')).toBe(isRecommended);
+});
+
 const BEFORE = `# The shop
 x-app: &app
     build: .

@@ -3,7 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, relative } from 'node:path';
 import { CliError } from '../../model/errors.ts';
 import { isClusterName } from '../../model/names.ts';
-import { DEFAULT_SERVICE } from '../../model/service-variables.ts';
+import { DEFAULT_SERVICE, NO_PORT } from '../../model/service-variables.ts';
 import { findComposeFiles, isAppFile } from '../app/find-files.ts';
 import { type BuildFacts, readBuild } from './build-context.ts';
 import {
@@ -72,6 +72,7 @@ export async function initAppFile(directory: string, options: InitOptions): Prom
   const warnings = [
     ...completion.warnings,
     ...portWarnings(nodes, services),
+    ...checkWarnings(nodes[0], services),
     ...exposureWarnings(nodes, services),
     ...leakWarnings(services, directory),
   ];
@@ -169,6 +170,16 @@ function portWarnings(nodes: readonly NodeChoice[], services: readonly Service[]
       ? [`${name} no longer publishes ${[...lost].join(', ')}: a service has one port.`]
       : [];
   });
+}
+
+/** Servers such as gunicorn open their port before they load the app, so a broken release passes the default check. */
+function checkWarnings({ name, port }: NodeChoice, services: readonly Service[]): string[] {
+  const service = services.find((each) => each.name === name);
+  if (port === NO_PORT || service?.['x-rollcall'] || service?.['healthcheck']) return [];
+  return [
+    `Unless its image has a health check, ${name} receives requests as soon as its port is open. ` +
+      'Set x-rollcall.check to a path such as /health.',
+  ];
 }
 
 /** It also applies without --host, because a later run that adds one no longer sees the `ports`. */
