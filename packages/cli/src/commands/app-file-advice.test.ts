@@ -10,7 +10,7 @@ import { runCommand } from './parser/run.ts';
 import { Suggestions } from './parser/suggestions.ts';
 import { recordingHost } from './test-host.ts';
 
-const read = vi.fn(async () => ({ document: { name: 'shop', services: { web: {} } } }));
+const read = vi.fn(async () => ({ document: { name: 'shop', services: { web: {}, redis: {} } } }));
 
 beforeEach(() => {
   read.mockClear();
@@ -46,9 +46,17 @@ it('`deploy` rejects a service in place of an image, and reads the file once', a
 });
 
 it.each([
+  ['deploy redis', 'sha256:1'],
+  ['deploy redis --service web', 'sha256:1'],
+  ['deploy web --service web', undefined],
+])('`%s` is rejected (ID on the engine: %s)', async (line, id) => {
+  expect(await run(line, { imageId: async () => id })).toContain('is a service in the Compose file');
+});
+
+it.each([
   ['deploy web', 'sha256:1'],
   ['deploy web:latest', undefined],
-  ['deploy web --service web', undefined],
+  ['deploy redis --service redis', 'sha256:1'],
 ])('`%s` accepts the image (ID on the engine: %s) and looks for the cluster', async (line, id) => {
   expect(await run(line, { imageId: async () => id })).toContain('[CLUSTER_ABSENT]');
 });

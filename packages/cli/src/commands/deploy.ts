@@ -85,7 +85,7 @@ export const deploy = defineCommand({
     const location = await locateCluster({ cluster: values.cluster, files: file }, host);
     const orchestrator = await openClusterAt(location, host);
     const found = await orchestrator.read();
-    if (values.service === undefined) await rejectServiceAsImage(imageName, location.services, found.engine);
+    await rejectServiceAsImage(imageName, service, location.services, found.engine);
     await requireCluster(found);
     requireBalancer(found);
     const { spec } = findTemplate(found, service);
@@ -130,20 +130,22 @@ async function requireProject(
 }
 
 /**
- * `docker compose up web` takes a service. Here, the same word would pull an unrelated image from Docker Hub.
+ * `docker compose up web` takes a service. Here, the same word would deploy an unrelated image.
  *
- * @throws CliError `USAGE` for the name of a service, unless the engine has an image with that name
+ * @throws CliError `USAGE` for the name of a service, unless it is the target and the engine has an image with that name
  */
 async function rejectServiceAsImage(
   name: string,
+  target: string,
   services: readonly string[],
   engine: Engine,
 ): Promise<void> {
-  if (!services.includes(name) || (await engine.imageId(name)) !== undefined) return;
+  if (!services.includes(name)) return;
+  if (name === target && (await engine.imageId(name)) !== undefined) return;
   throw new CliError('USAGE', `"${name}" is a service in the Compose file, but \`deploy\` expects an image`, {
     advice: [
       'Run `rollcall deploy`, which replaces only the services that changed.',
-      `To pull an image with that name, add its tag, as in ${name}:latest.`,
+      `To deploy an image with that name to ${target}, add its tag, as in ${name}:latest.`,
     ],
   });
 }
