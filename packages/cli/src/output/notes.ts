@@ -14,14 +14,16 @@ const NO_HTTPS_HOST = [
 
 /** Lists rejected routes and settings, unpublished ports, and a missing host name for HTTPS. */
 export function routeNotes(
-  { refusedRoutes, refusedSettings, unpublished, lacksHttpsHost }: Overview,
+  { refusedRoutes, refusedSettings, unpublished, lacksHttpsHost, swarm }: Overview,
   paint: Paint,
 ): string[] {
   const refused = refusedRoutes.map(
     ({ by, service, route, reason }) => `${route} for ${service} (at ${by}): it ${reason}`,
   );
   const closed = unpublished.map(({ balancer, service, port }) => {
-    const command = `\`rollcall up --publish ${port}\``;
+    const command = swarm
+      ? 'with its route in x-rollcall.route, `rollcall deploy`'
+      : `\`rollcall up --publish ${port}\``;
     const problem = "it is unreachable from outside the cluster's network";
     return `${port} for ${service} (at ${balancer}): ${problem}; ${command} publishes it and recreates the balancers`;
   });

@@ -262,3 +262,11 @@ it.each([
     overviewText(overview, new Date(), (_color, text) => text).includes('no route has a host name'),
   ).toBe(isNoted);
 });
+
+it('suggests `deploy` for an unpublished port on a Swarm', () => {
+  const unpublished = [{ balancer: 'ha', service: 'db', port: 5432 }];
+  const overview = { ...buildOverview('blue', seen), unpublished, swarm: [] };
+  expect(overviewText(overview, new Date(0), (_colour, text) => text)).toContain(
+    'x-rollcall.route, `rollcall deploy` publishes it',
+  );
+});

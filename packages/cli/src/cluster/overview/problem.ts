@@ -2,6 +2,7 @@ import * as v from 'valibot';
 import type { ContainerLife, Engine } from '../../engine/engine.ts';
 import { type FoundContainer, isLive, isPlaceholder } from '../../model/container.ts';
 import { serviceFlag } from '../../model/flags.ts';
+import { servesNames } from '../../model/service-names.ts';
 import { DEFAULT_SERVICE } from '../../model/service-variables.ts';
 import { exitsText, readAllExits, timesText } from '../exits.ts';
 import type { ReadStatus } from '../node-status.ts';
@@ -67,10 +68,13 @@ async function withLastLine(what: string, engine: Engine, { id }: FoundContainer
 
 /** Returns the command that starts a stopped container. */
 export function startCommand(container: FoundContainer): string {
-  const { spec, service = DEFAULT_SERVICE, isByHand, name } = container;
+  const { spec, service = DEFAULT_SERVICE, isByHand, name, node } = container;
   if (isByHand) return `docker start ${name}`;
   if (isPlaceholder(container)) return `rollcall scale 1${serviceFlag(service)}`;
   if (spec?.isJob) return 'rollcall deploy';
   if (container.role === 'plain') return `rollcall restart ${service}`;
+  // A cluster from an app file may run on a Swarm, which rejects `up`. Only its balancers serve names.
+  if (spec?.isFromFile) return `rollcall restart ${node}`;
+  if (spec && servesNames(spec.env)) return 'rollcall deploy';
   return spec?.app ? `rollcall add ${spec.app.name}` : 'rollcall up';
 }
