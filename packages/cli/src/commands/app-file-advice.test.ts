@@ -1,14 +1,9 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { report } from '../cli.ts';
 import { Project } from '../deploy/app/file/project.ts';
 import { SingleHostOrchestrator } from '../deploy/single-host.ts';
-import type { Engine } from '../engine/engine.ts';
 import { containerLabels } from '../model/labels.ts';
 import { engineContainer } from '../model/test-containers.ts';
-import { parseCommandLine } from './parser/parse.ts';
-import { runCommand } from './parser/run.ts';
-import { Suggestions } from './parser/suggestions.ts';
-import { recordingHost } from './test-host.ts';
+import { runUnlocked } from './test-host.ts';
 
 const read = vi.fn(async () => ({ document: { name: 'shop', services: { web: {}, redis: {} } } }));
 
@@ -18,30 +13,21 @@ beforeEach(() => {
 });
 afterEach(() => void vi.restoreAllMocks());
 
-/** Runs a command without its lock, by default on an empty engine. @returns its output */
-async function run(line: string, overrides: Partial<Engine> = {}): Promise<string> {
-  const nothing = async () => undefined;
-  const engine = { containers: async () => [], network: nothing, imageId: nothing, ...overrides } as Engine;
-  const host = recordingHost({ connect: async () => engine });
-  const words = line.split(' ');
-  const { command, values } = (await parseCommandLine(words, host)) ?? expect.unreachable();
-  await runCommand({ command: { ...command, locks: false }, values }, host, new Suggestions(words)).catch(
-    (error) => report(error, words, host),
-  );
-  return host.text();
-}
-
 it.each(['ps', 'logs', 'rollback'])(
   '`%s` suggests the command that starts a missing cluster',
   async (name) => {
-    expect(await run(`${name} --file staging.yaml`)).toContain('rollcall deploy --file staging.yaml`');
+    expect(await runUnlocked(`${name} --file staging.yaml`)).toContain(
+      'rollcall deploy --file staging.yaml`',
+    );
     vi.mocked(Project.find).mockResolvedValue(undefined);
-    expect(await run(`${name} -c blue`)).toContain('rollcall up --cluster blue`');
+    expect(await runUnlocked(`${name} -c blue`)).toContain('rollcall up --cluster blue`');
   },
 );
 
 it('`deploy` rejects a service in place of an image, and reads the file once', async () => {
-  expect(await run('deploy web')).toMatch(/"web" is a service in the Compose file.*rollcall deploy`/s);
+  expect(await runUnlocked('deploy web')).toMatch(
+    /"web" is a service in the Compose file.*rollcall deploy`/s,
+  );
   expect(read).toHaveBeenCalledOnce();
 });
 
@@ -50,7 +36,7 @@ it.each([
   ['deploy redis --service web', 'sha256:1'],
   ['deploy web --service web', undefined],
 ])('`%s` is rejected (ID on the engine: %s)', async (line, id) => {
-  expect(await run(line, { imageId: async () => id })).toContain('is a service in the Compose file');
+  expect(await runUnlocked(line, { imageId: async () => id })).toContain('is a service in the Compose file');
 });
 
 it.each([
@@ -58,7 +44,7 @@ it.each([
   ['deploy web:latest', undefined],
   ['deploy redis --service redis', 'sha256:1'],
 ])('`%s` accepts the image (ID on the engine: %s) and looks for the cluster', async (line, id) => {
-  expect(await run(line, { imageId: async () => id })).toContain('[CLUSTER_ABSENT]');
+  expect(await runUnlocked(line, { imageId: async () => id })).toContain('[CLUSTER_ABSENT]');
 });
 
 it.each([true, false])(
@@ -72,7 +58,7 @@ it.each([true, false])(
       }),
       engineContainer('shop-s1', { labels: containerLabels('shop', { node: 's1', role: 'backend', spec }) }),
     ];
-    const text = await run('scale 3', { containers });
+    const text = await runUnlocked('scale 3', { containers });
     expect(text).toContain('shop now has 3 web nodes');
     expect(text.includes('To keep 3, set deploy.replicas')).toBe(isFromFile);
   },

@@ -1,6 +1,6 @@
 import { isNodeName } from '@rollcall/membership';
 import { readBalancerState } from '../cluster/balancer-state.ts';
-import type { Cluster } from '../cluster/cluster.ts';
+import { allContainers, type Cluster } from '../cluster/cluster.ts';
 import { exitsText, readAllExits } from '../cluster/exits.ts';
 import { buildHistory, type HistoryEvent } from '../cluster/history.ts';
 import { findNode, nodeNamed, requireCluster } from '../cluster/lookup.ts';
@@ -54,7 +54,8 @@ export const why = defineCommand({
     const managed = await (await openCluster(values, host)).read();
     if (isAddress(named)) return await explainUrl(named, await requireCluster(managed), asJson, host);
     const found = await requireAnyNodes(managed);
-    const { engine, containers } = found;
+    const { engine } = found;
+    const containers = allContainers(found);
     const balancers = await readBalancers(engine, containers);
     const container = nodeNamed(containers, named);
     const node = container?.node ?? named;
@@ -66,7 +67,7 @@ export const why = defineCommand({
     if (story.length === 0 && !container && named.includes('.'))
       return await explainUrl(named, found, asJson, host);
     // A node without a history is unknown, so this throws.
-    if (story.length === 0) findNode(found, node);
+    if (story.length === 0) findNode({ ...found, containers }, node);
     const now = await currentState(node, container, balancers, found);
     const service = serviceOf(node, container, balancers);
     if (asJson) host.printJson({ node, service: service ?? null, story, now });
@@ -108,7 +109,9 @@ async function currentState(
 ): Promise<string> {
   if (!container)
     return `${node} has no container in this cluster: it was removed, or it runs on another host`;
-  if (!isLive(container)) {
+  const isPlain = container.role === 'plain';
+  if (isPlain && container.state === 'running') return `${node} is running as a plain container`;
+  if (isPlain || !isLive(container)) {
     const problem = await describeProblem(engine, container, undefined);
     return `${displayName(container)} is not running (${container.state})${problem === undefined ? '' : `: ${problem}`}`;
   }

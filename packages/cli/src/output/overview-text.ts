@@ -34,7 +34,7 @@ export function overviewText(overview: Overview, now: Date, paint: Paint, engine
   const refusals = refused.map(({ by, name, reason }) => `${name} (at ${by}): ${reason}`);
   const problemLines = [
     ...(overview.swarm ?? []).flatMap((host) => host.problems.map((problem) => `${host.name}: ${problem}`)),
-    ...problems.map(({ node, problem }) => `${titles.get(node)}: ${problem}`),
+    ...problems.map(({ node, problem }) => `${titles.get(node) ?? node}: ${problem}`),
   ];
   const parts = [
     hostsTable(overview, paint),

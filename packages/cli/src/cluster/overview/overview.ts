@@ -120,8 +120,22 @@ export async function readOverview(cluster: Cluster): Promise<Overview> {
       isLive(container) || state === 'created' ? undefined : (await cluster.engine.life(id)).exitCode;
     return { node, service, container: containerLine(container, exitCode) };
   });
-  const [nodes, lines] = await Promise.all([readNodes(cluster), Promise.all(plain)]);
-  return lines.length > 0 ? { ...nodes, plain: lines } : nodes;
+  const [nodes, lines, problems] = await Promise.all([
+    readNodes(cluster),
+    Promise.all(plain),
+    readPlainProblems(cluster),
+  ]);
+  return lines.length > 0 ? { ...nodes, plain: lines, problems: [...nodes.problems, ...problems] } : nodes;
+}
+
+async function readPlainProblems(cluster: Cluster): Promise<Overview['problems']> {
+  const problems = plainContainers(cluster)
+    .filter(({ state }) => state !== 'running')
+    .map(async (container) => {
+      const problem = await describeProblem(cluster.engine, container, undefined);
+      return problem === undefined ? [] : [{ node: container.node, problem }];
+    });
+  return (await Promise.all(problems)).flat();
 }
 
 async function readNodes({ name, engine, containers }: Cluster): Promise<Overview> {

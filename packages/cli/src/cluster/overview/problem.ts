@@ -11,6 +11,9 @@ import { outOfMemoryNotes } from '../out-of-memory.ts';
 /** An out-of-memory kill remains a problem for a day, even if the app was restarted at once. */
 const OUT_OF_MEMORY_SHOWN_MS = 86_400_000;
 
+/** Many programs exit with this code after the SIGTERM of `docker stop`. */
+const SIGTERM_EXIT_CODE = 143;
+
 /**
  * Describes what is known to be wrong with a container.
  *
@@ -36,18 +39,35 @@ export async function describeProblem(
     return [status.problem, ...kills, ...exits.map(exitsText)].join('; ');
   }
   const life = await engine.life(id);
+  if (container.role === 'plain') return plainProblem(container, life);
   if (life.taskStatus) return await withLastLine(`its task is ${life.taskStatus}`, engine, container);
   if (isLive(container) || life.state === 'running') {
     // Between two crashes, the engine does not report the previous exit code.
     if (life.restarts === 0) return undefined;
     return withLastLine(`it keeps exiting${timesText(life.restarts)}`, engine, container);
   }
+  return notStartedText(container, life) ?? withLastLine(endText(life), engine, container);
+}
+
+/** A plain container reports no status, so it only has a problem while it is not running. */
+function plainProblem(container: FoundContainer, life: ContainerLife): string | undefined {
+  const { state, exitCode } = life;
+  const isCompleted = container.spec?.isJob && state === 'exited' && exitCode === 0;
+  if (state === 'running' || isCompleted) return undefined;
+  if (state === 'restarting') return endText(life);
+  return notStartedText(container, life) ?? `${endText(life)}; start it with \`${startCommand(container)}\``;
+}
+
+/** Returns undefined if the container has crashed. */
+function notStartedText(container: FoundContainer, life: ContainerLife): string | undefined {
+  const { role, state } = container;
   const command = startCommand(container);
   // A restart policy does not retry a failed start, such as on an overlay network while the Swarm has no leader.
   if (life.startError) return `Docker could not start it: ${life.startError}; retry with \`${command}\``;
   if (state === 'created') return `it was never started; start it with \`${command}\``;
-  if (life.exitCode === 0 && life.state === 'exited') return `it was stopped; start it with \`${command}\``;
-  return withLastLine(endText(life), engine, container);
+  const isClean = life.exitCode === 0 || (role === 'plain' && life.exitCode === SIGTERM_EXIT_CODE);
+  if (isClean && life.state === 'exited') return `it was stopped; start it with \`${command}\``;
+  return undefined;
 }
 
 function endText({ state, exitCode, outOfMemory, restarts }: ContainerLife): string {
