@@ -9,6 +9,7 @@ import { posix } from 'node:path';
 import type { Engine } from '../engine/engine.ts';
 import type { Environment, FoundContainer, Spec } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
+import { serviceFlag } from '../model/flags.ts';
 import { SECRETS_DIRECTORY } from '../model/mounts.ts';
 import type { SecretFile } from '../model/run-options.ts';
 
@@ -88,15 +89,20 @@ export async function collectSecrets(
   engine: Engine,
 ): Promise<SecretTexts> {
   const texts = new Map(given);
-  for (const [name, version] of specs.flatMap(({ secrets = {} }) => Object.entries(secrets))) {
-    if (texts.has(version)) continue;
-    const text = await knownText(name, version, containers, engine);
-    if (!text) {
-      throw new CliError('SECRET_ABSENT', `the secret "${name}" no longer exists in any container`, {
-        advice: `Provide it again: \`rollcall up --secret id=${name},src=FILE\`.`,
-      });
+  for (const { secrets = {}, service, isFromFile } of specs) {
+    for (const [name, version] of Object.entries(secrets)) {
+      if (texts.has(version)) continue;
+      const text = await knownText(name, version, containers, engine);
+      if (!text) {
+        const command = isFromFile
+          ? 'rollcall deploy'
+          : `rollcall up${serviceFlag(service)} --secret id=${name},src=FILE`;
+        throw new CliError('SECRET_ABSENT', `the secret "${name}" no longer exists in any container`, {
+          advice: `Provide it again: \`${command}\`.`,
+        });
+      }
+      texts.set(version, text);
     }
-    texts.set(version, text);
   }
   return texts;
 }

@@ -1,6 +1,7 @@
 import type { Engine } from '../../engine/engine.ts';
 import type { Spec } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
+import { serviceFlag } from '../../model/flags.ts';
 
 /**
  * Rejects specs up front that the engine would reject only when it creates or starts a container.
@@ -13,8 +14,12 @@ export async function requireRunnable(
 ): Promise<void> {
   for (const network of new Set(specs.flatMap(({ networks = [] }) => networks))) {
     if (await engine.network(network)) continue;
+    const spec = specs.find(({ networks }) => networks?.includes(network));
+    const removal = spec?.isFromFile
+      ? `${spec.service} in the Compose file`
+      : `the service: \`rollcall up${serviceFlag(spec?.service)} --network-rm ${network}\``;
     throw new CliError('NETWORK_ABSENT', `the engine at ${engine.host} has no network "${network}"`, {
-      advice: `Create it with \`docker network create ${network}\`, or remove it from the service: \`rollcall up --network-rm ${network}\`.`,
+      advice: `Create it with \`docker network create ${network}\`, or remove it from ${removal}.`,
     });
   }
   const most = Math.max(0, ...specs.map(({ cpus = 0 }) => cpus));

@@ -175,3 +175,11 @@ it.each(['shop', 'rollcall/runtime'])('warns when %s is built for another archit
     `Warning: ${name} is built for arm64, but the engine runs on amd64`,
   );
 });
+
+it('names the service in the command that sets the port', async () => {
+  const { engine } = engineWith({ quiet: { Cmd: ['x'] } });
+  const spec = { image: 'quiet', env: {}, service: 'shop' };
+  await expect(nodeImage(engine, spec, { progress: recordedProgress() })).rejects.toMatchObject({
+    advice: expect.arrayContaining([expect.stringContaining('up --service shop --image quiet')]),
+  });
+});

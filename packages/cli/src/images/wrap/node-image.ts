@@ -6,6 +6,7 @@ import { isWrapped, MADE_FROM, parseWrapLabel, type WrapLabel, wrapLabels } from
 import { type AppPort, createRecipe } from '../../engine/wrap-recipe.ts';
 import type { Environment, Spec } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
+import { serviceFlag } from '../../model/flags.ts';
 import { commandOf, type LocalImage, portsOf, variablesOf } from '../../model/image-config.ts';
 import { NO_PORT } from '../../model/service-variables.ts';
 import type { ImageHost } from '../obtain.ts';
@@ -47,13 +48,13 @@ export interface Wrapped {
  */
 export async function nodeImage(
   engine: Engine,
-  { image, env }: Pick<Spec, 'image' | 'env'>,
+  { image, env, service }: Pick<Spec, 'image' | 'env' | 'service'>,
   host: ImageHost,
 ): Promise<string> {
   const id = await requireImage(engine, image, host);
   if (await engine.hasRuntime(image)) return (await rewrapIfStale(engine, image, host)) ?? id;
   const wrapped = await wrap(engine, image, {
-    commandFor: (port) => `rollcall up --image ${image} -e ${PORT}=${port}`,
+    commandFor: (port) => `rollcall up${serviceFlag(service)} --image ${image} -e ${PORT}=${port}`,
     port: configuredPort(env),
     isAutomatic: true,
     host,
