@@ -6,7 +6,9 @@ import type { ServiceTarget } from '../deploy/converge/target.ts';
 import { abbreviate } from '../model/abbreviate.ts';
 import type { Spec } from '../model/container.ts';
 import { counted } from '../model/counted.ts';
+import { balancerName } from '../model/names.ts';
 import { isLoopback } from '../model/networks.ts';
+import { hostPorts } from '../model/port-holders.ts';
 import { shortImage } from '../model/release-name.ts';
 import { type Paint, table } from './text.ts';
 
@@ -21,7 +23,9 @@ export function appPlanText(
 ): string {
   const balancers = plan.balancerChanges.map(({ node, action, reasons, closesPorts }): Row => {
     const downtime = closesPorts ? ['its ports close for a few seconds'] : [];
-    return [action, node, ['balancer', ...reasons, ...downtime].join('; ')];
+    const spec = plan.balancers.find((_, index) => balancerName(index) === node);
+    const ports = action === 'create' && spec ? balancerPorts(spec) : [];
+    return [action, node, ['balancer', ...ports, ...reasons, ...downtime].join('; ')];
   });
   const services = plan.changes.flatMap((change) => serviceRows(change, plan.targets, true));
   const others = plan.others.map((service): Row => ['keep', service, 'it was not deployed from a file']);
@@ -66,6 +70,14 @@ function serviceRows(change: Change, targets: readonly ServiceTarget[], runsHook
   const hook: Row[] =
     runsHooks && isDeployed(change) && spec?.beforeDeploy ? [['run', service, 'before-deploy']] : [];
   return [...hook, [action, service, details.join('; ')]];
+}
+
+function balancerPorts({ published }: Spec): string[] {
+  const all = published ? hostPorts(published) : [];
+  return [...new Set(all.map(({ address }) => address))].map((address) => {
+    const ports = all.filter((each) => each.address === address).map(({ port }) => port);
+    return `publishes ${ports.join(', ')} on ${address}`;
+  });
 }
 
 /** A database port that was meant for a laptop is open to everyone on a server. */
