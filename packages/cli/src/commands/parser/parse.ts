@@ -8,7 +8,13 @@ import type { Option } from '../options/options.ts';
 import { type Command, positionalNames } from './command.ts';
 import { completeNames } from './complete.ts';
 import { commandHelp, mainHelp, withGlobalOptions } from './help.ts';
-import { unexpectedTrailing, unknownCommand, unknownOption, usageError } from './usage-errors.ts';
+import {
+  fileAfterFollow,
+  unexpectedTrailing,
+  unknownCommand,
+  unknownOption,
+  usageError,
+} from './usage-errors.ts';
 
 export interface ParsedCommand {
   readonly command: Command;
@@ -36,7 +42,7 @@ export async function parseCommandLine(
   const [first = '', ...rest] = words;
   const named = findCommand(first);
   const unknown = named
-    ? (unknownOption(rest, named) ?? unexpectedTrailing(trailing, named))
+    ? (unknownOption(rest, named) ?? fileAfterFollow(rest, named) ?? unexpectedTrailing(trailing, named))
     : unknownCommand(first === 'help' ? rest[0] : first);
   if (unknown) throw unknown;
   const names = await completeNames(words, host);

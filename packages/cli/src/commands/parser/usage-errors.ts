@@ -36,6 +36,8 @@ const SYNONYMS: ReadonlyMap<string, readonly string[]> = new Map([
 /** The names of the options and arguments that select nodes, which are easily confused. */
 const TARGET_NAMES = ['service', 'node', 'target'];
 
+const YAML_FILE = /\.ya?ml$/;
+
 /** @returns undefined for a command that exists, an option, or no word at all */
 export function unknownCommand(name = ''): CliError | undefined {
   if (/^-v$/i.test(name)) return new CliError('USAGE', `unknown option ${name}; did you mean --version?`);
@@ -68,6 +70,16 @@ export function unknownOption(words: readonly string[], command: Command): CliEr
   return undefined;
 }
 
+/** Returns an error for `-f FILE` if the command, unlike the others, reads -f as --follow. */
+export function fileAfterFollow(words: readonly string[], command: Command): CliError | undefined {
+  const file = words.find((word, index) => words[index - 1] === '-f' && YAML_FILE.test(word));
+  if (file === undefined || namedOptions(command)['follow']?.alias !== 'f') return undefined;
+  return new CliError(
+    'USAGE',
+    `-f means --follow in \`${commandName(command)}\`; did you mean --file ${file}?`,
+  );
+}
+
 /** @param words the words after `--` */
 export function unexpectedTrailing(words: readonly string[], command: Command): CliError | undefined {
   if (words.length === 0 || trailingOption(command) !== undefined) return undefined;
@@ -93,10 +105,32 @@ function optionHint(name: string, command: Command): string {
   return didYouMean(name, optionNames(command), '--');
 }
 
-/** An extra argument usually means that its option name was left out. */
-function likelyOptions(argument: string): string[] {
-  if (/^\d+$/.test(argument)) return ['nodes', 'port'];
-  return /[:/]/.test(argument) ? ['image'] : ['service'];
+/** An extra argument usually means that its option name was left out. Returns the values by option name. */
+function likelyOptions(argument: string): Record<string, string> {
+  if (/^\d+$/.test(argument)) return { nodes: argument, port: argument };
+  const [, hostPort, appPort] = /^(?:[\d.]+:)?(\d+):(\d+)$/.exec(argument) ?? [];
+  if (hostPort && appPort) return { http: hostPort, port: appPort };
+  if (/^\w+=/.test(argument)) return { env: argument };
+  if (YAML_FILE.test(argument)) return { file: argument };
+  if (/:\/(?!\/)/.test(argument)) return { volume: argument };
+  if (/^(\/|\*\.|tcp:|sni:)/.test(argument)) return { route: argument };
+  return /[:/]/.test(argument) ? { image: argument } : { service: argument };
+}
+
+/** Whether the option before an extra argument would accept it as the second word of its value. */
+function continuesValue(argument: string, words: readonly string[], command: Command): boolean {
+  const before = words.slice(0, words.lastIndexOf(argument)).join(' ');
+  const [, name, value] = /(?:^| )--?([\w-]+)[ =](\S+)$/.exec(before) ?? [];
+  if (name === undefined) return false;
+  const options = namedOptions(command);
+  const option = options[name] ?? Object.values(options).find(({ alias }) => alias === name);
+  if (!option || option.kind === 'flag' || option.kind === 'switch') return false;
+  try {
+    option.parse([`${value} ${argument}`], name);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /** Translates a yargs message into a usage error. */
@@ -114,11 +148,11 @@ export function usageError(
   if (!command || first === undefined) return new CliError('USAGE', message);
   if (first.startsWith('-')) return noSuchOption(first, '', command);
   if (first === 'help') return new CliError('USAGE', 'unexpected "help"; did you mean --help?');
-  const option = likelyOptions(first).find((name) => name in namedOptions(command));
-  const hint = option ? `; did you mean --${option} ${first}?` : '';
+  const option = Object.entries(likelyOptions(first)).find(([name]) => name in namedOptions(command));
+  const hint = option ? `; did you mean --${option.join(' ')}?` : '';
   const problem = `\`${commandName(command)}\` does not take ${JSON.stringify(first)}`;
   const advice = [
-    'Put quotes around a value that contains spaces.',
+    ...(continuesValue(first, words, command) ? ['Put quotes around a value that contains spaces.'] : []),
     ...(trailingOption(command) === undefined ? [] : ['A command for the app goes after --.']),
   ];
   return new CliError('USAGE', `${problem}${hint}`, { advice });
