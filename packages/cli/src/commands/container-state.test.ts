@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { Project } from '../deploy/app/file/project.ts';
+import { SingleHostOrchestrator } from '../deploy/single-host.ts';
 import type { ContainerLife, Engine } from '../engine/engine.ts';
 import * as polling from '../engine/poll-program.ts';
 import type { Spec } from '../model/container.ts';
@@ -52,4 +53,9 @@ it('a plain container that runs again is not a problem', async () => {
   const engine = engineWith({ state: 'running', restarts: 1 });
   expect(await runUnlocked('ps', engine)).not.toContain('Problems');
   expect(await runUnlocked('why db1', engine)).toContain('Now: db1 is running as a plain container.');
+});
+
+it.each(['drain', 'why'])('`%s` explains how to undo a drain', async (command) => {
+  vi.spyOn(SingleHostOrchestrator.prototype, 'drain').mockResolvedValue({ kind: 'worker', hasExited: true });
+  expect(await runUnlocked(`${command} s1`, engineWith())).toContain('rollcall drain s1 --undo`');
 });

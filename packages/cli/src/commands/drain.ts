@@ -45,7 +45,10 @@ export const drain = defineCommand({
     if (undo) {
       await orchestrator.undrain(container, values);
       host.stdout.write(`${title} is in rotation\n`);
-    } else host.stdout.write(`${drainText(title, await orchestrator.drain(container))}\n`);
+    } else {
+      host.stdout.write(`${drainText(title, await orchestrator.drain(container))}\n`);
+      host.stderr.write(undoHint(title));
+    }
   },
 });
 
@@ -64,6 +67,11 @@ async function drainHost(
   host.stdout.write(
     `${name} is drained${remaining.length > 0 ? `, and still runs ${remaining.join(', ')}` : ''}\n`,
   );
+  host.stderr.write(undoHint(`--host ${name}`));
+}
+
+function undoHint(target: string): string {
+  return `To undo this, run \`rollcall drain ${target} --undo\`.\n`;
 }
 
 function requireDrainable(container: FoundContainer): void {

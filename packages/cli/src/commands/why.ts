@@ -131,7 +131,11 @@ async function currentState(
   const more = status
     ? (await readAllExits(engine, container, status)).map(exitsText)
     : [await describeProblem(engine, container, status)].filter((problem) => problem !== undefined);
-  return `${title} ${isWorker ? 'is not ready' : 'is not in rotation'}: ${[first.why, ...kills, ...more].join('; ')}`;
+  const undo =
+    status?.phase === 'drained'
+      ? [`if you drained it, undo that with \`rollcall drain ${title} --undo\``]
+      : [];
+  return `${title} ${isWorker ? 'is not ready' : 'is not in rotation'}: ${[first.why, ...kills, ...more, ...undo].join('; ')}`;
 }
 
 /** Returns a node's service with its routes; undefined for a balancer or an unknown service. */
