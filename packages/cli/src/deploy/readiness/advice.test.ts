@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { asFileKeys, notReadyAdvice } from './advice.ts';
+import { asFileKeys, badResponsesAdvice, notReadyAdvice } from './advice.ts';
 
 it('advice for a service from an app file names keys instead of options', () => {
   const advice = notReadyAdvice(['responded with 403', 'ECONNREFUSED'], 60_000).map(asFileKeys).join('\n');
@@ -7,4 +7,9 @@ it('advice for a service from an app file names keys instead of options', () => 
   expect(advice).toContain('x-rollcall.check: /health');
   expect(advice).toContain('x-rollcall.port: 8000');
   expect(advice).not.toContain('-e ');
+});
+
+it('advice for bad responses names the check as the service defines it', () => {
+  expect(badResponsesAdvice({ isFromFile: true })).toContain('set x-rollcall.check to');
+  expect(badResponsesAdvice({})).toContain('set ROLLCALL_CHECK to');
 });

@@ -1,3 +1,5 @@
+import type { Spec } from '../../model/container.ts';
+
 /** Advice for a failing health check, by the reason that the node reports. */
 const BY_REASON: readonly (readonly [reason: RegExp, advice: string])[] = [
   [
@@ -21,6 +23,15 @@ export function notReadyAdvice(reasons: readonly string[], readyTimeoutMs: numbe
     ...specific.map(([, advice]) => advice),
     `If the app needs more time to start, such as for a migration, raise the timeout: --ready-limit ${longer}.`,
   ];
+}
+
+/** Advice for new nodes that are ready, but fail requests. */
+export function badResponsesAdvice(spec: Pick<Spec, 'isFromFile'> | undefined): string {
+  const check = spec?.isFromFile ? 'x-rollcall.check' : 'ROLLCALL_CHECK';
+  return (
+    `If the app only fails while it starts, set ${check} to a path that shows when it is ready. ` +
+    'To deploy it regardless of its responses, add --watch 0.'
+  );
 }
 
 const FILE_KEYS: Readonly<Record<string, string>> = {

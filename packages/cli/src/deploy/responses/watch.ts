@@ -4,14 +4,12 @@ import type { Cluster } from '../../cluster/cluster.ts';
 import { displayName, type FoundContainer, liveBalancers } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
 import type { DeployContext } from '../context.ts';
+import { badResponsesAdvice } from '../readiness/advice.ts';
 import { logExcerpt } from '../readiness/log-excerpt.ts';
 import { isClearlyWorse, type Samples, sum } from './compare.ts';
 import { ProbeWatch } from './probe-watch.ts';
 
 const EXAMPLES_MAX = 5;
-const OVERRIDE =
-  'If the app only fails while it starts, set ROLLCALL_CHECK to a path that shows when it is ready. ' +
-  'To deploy it regardless of its responses, add --watch 0.';
 
 /** Judges new nodes by their responses: to clients, as the balancers count them, and to probes. */
 export class ResponseWatch {
@@ -94,7 +92,11 @@ export class ResponseWatch {
   }
 
   async #error(message: string, node: FoundContainer, details: readonly string[]): Promise<CliError> {
-    const advice = [...details, ...(await logExcerpt(node, this.#context.engine)), OVERRIDE];
+    const advice = [
+      ...details,
+      ...(await logExcerpt(node, this.#context.engine)),
+      badResponsesAdvice(node.spec),
+    ];
     return new CliError('BAD_RESPONSES', message, { advice });
   }
 }
