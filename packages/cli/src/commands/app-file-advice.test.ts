@@ -48,7 +48,7 @@ it.each([
 });
 
 it.each([true, false])(
-  '`scale` warns if the next deploy reverts it (from a file: %s)',
+  '`scale` warns that the next deploy follows the file (from a file: %s)',
   async (isFromFile) => {
     vi.spyOn(SingleHostOrchestrator.prototype, 'apply').mockResolvedValue(true);
     const spec = { image: 'shop', env: {}, service: 'web', ...(isFromFile && { isFromFile }) };
@@ -60,6 +60,6 @@ it.each([true, false])(
     ];
     const text = await runUnlocked('scale 3', { containers });
     expect(text).toContain('shop now has 3 web nodes');
-    expect(text.includes('To keep 3, set deploy.replicas')).toBe(isFromFile);
+    expect(text.includes('uses the number of nodes in that file')).toBe(isFromFile);
   },
 );

@@ -42,8 +42,8 @@ export const scale = defineCommand({
     host.stdout.write(`${found.name} ${verb} ${counted(count, `${service} node`)}\n`);
     if (spec.isFromFile) {
       host.progress.warn(
-        `a Compose file defines ${service}, so the next \`rollcall deploy\` restores the number of nodes in that file. ` +
-          `To keep ${count}, set deploy.replicas there.`,
+        `a Compose file defines ${service}, so the next \`rollcall deploy\` uses the number of nodes in that file ` +
+          '(deploy.replicas).',
       );
     }
   },
