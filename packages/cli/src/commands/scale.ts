@@ -12,8 +12,9 @@ export const scale = defineCommand({
   usage: 'scale <nodes>',
   summary: 'Change the number of nodes of a service',
   details: [
-    'New nodes are copies of the newest node. Nodes with the highest numbers are drained and removed first, ' +
-      "and their volumes are kept. At 0 nodes, a stopped placeholder container keeps the service's image, " +
+    'New nodes are copies of the newest node. Scaling down first removes nodes that serve no requests, ' +
+      'then drains those with the highest numbers; on several hosts, Swarm chooses. ' +
+      "Their volumes are kept. At 0 nodes, a stopped placeholder container keeps the service's image, " +
       'environment and volumes.',
     'If a Compose file defines the service, the next `rollcall deploy` restores the number of nodes in that file.',
   ],
