@@ -113,7 +113,7 @@ function likelyOptions(argument: string): Record<string, string> {
   if (/^\w+=/.test(argument)) return { env: argument };
   if (YAML_FILE.test(argument)) return { file: argument };
   if (/:\/(?!\/)/.test(argument)) return { volume: argument };
-  if (/^(\/|\*\.|tcp:|sni:)/.test(argument)) return { route: argument };
+  if (/^(\/|\*\.|tcp:|tls:|sni:)/.test(argument)) return { route: argument };
   return /[:/]/.test(argument) ? { image: argument } : { service: argument };
 }
 
