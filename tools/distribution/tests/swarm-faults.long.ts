@@ -370,13 +370,15 @@ test('with three managers, the first is cut off and returns at the cost of its r
 
 test('a database whose host boots without a Swarm leader stays stopped, and ps explains how to start it', async () => {
   await useThreeManagers();
-  for (const { engine } of machines.all) await engine.container.kill();
+  // The others are only paused, because containers that restart together may swap addresses.
+  const others = [two, three].map(({ engine }) => stage.docker.getContainer(engine.container.id));
+  await Promise.all(others.map((each) => each.pause()));
+  await one.engine.container.kill();
   await one.engine.container.start();
   await until('Docker to give up on the database', async () => {
     const id = await one.docker('ps', '--all', '--quiet', '--filter', `volume=${app.name}_data`);
     return (await one.docker('inspect', '--format', '{{.State.Error}}', id)) !== '';
-  });
-  for (const { engine } of [two, three]) await engine.container.start();
+  }).finally(() => Promise.all(others.map((each) => each.unpause())));
   await untilManagers(3, one);
   await untilAllServe();
   expect(await app.succeed('ps')).toMatch(/Docker could not start it: .*retry with `rollcall restart db`/);
