@@ -371,7 +371,7 @@ test('with three managers, the first is cut off and returns at the cost of its r
 test('a database whose host boots without a Swarm leader stays stopped, and ps explains how to start it', async () => {
   await useThreeManagers();
   // The others are only paused, because containers that restart together may swap addresses.
-  const others = [two, three].map(({ engine }) => stage.docker.getContainer(engine.container.id));
+  const others = [two, three].map(({ engine }) => engine.container);
   await Promise.all(others.map((each) => each.pause()));
   await one.engine.container.kill();
   await one.engine.container.start();
