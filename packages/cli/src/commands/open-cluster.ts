@@ -1,11 +1,11 @@
+import { runsOnSwarm } from '../cluster/swarm/runs-on-swarm.ts';
 import { type ClusterLocation, locateCluster } from '../deploy/app/locate.ts';
 import type { Orchestrator } from '../deploy/orchestrator.ts';
 import { SingleHostOrchestrator } from '../deploy/single-host.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Host } from '../host.ts';
 import { CliError } from '../model/errors.ts';
-import { CLUSTER_LABEL } from '../model/labels.ts';
-import { MANAGER_LABEL, RECREATE_ADVICE } from '../model/swarm.ts';
+import { RECREATE_ADVICE } from '../model/swarm.ts';
 import type { clusterOptions } from './options/common-options.ts';
 import type { ValuesOf } from './options/options.ts';
 import type { CommandHost } from './parser/command.ts';
@@ -31,7 +31,7 @@ export async function openClusterAt(location: ClusterLocation, host: CommandHost
  * An existing cluster stays on one host or on its Swarm.
  *
  * @param wantsSwarm what the app file specifies; undefined to accept either
- * @throws CliError `SWARM_UNFIT`
+ * @throws CliError `SWARM_UNFIT`, `ENGINE_FAILED`
  */
 export async function connectToOrchestrator(
   location: Pick<ClusterLocation, 'name' | 'host' | 'isFromFile'>,
@@ -40,8 +40,7 @@ export async function connectToOrchestrator(
 ): Promise<{ engine: Engine; orchestrator: Orchestrator }> {
   const { name, isFromFile: hasAppFile } = location;
   const engine = await connectToCluster(location, host);
-  const { labels } = (await engine.network(name)) ?? {};
-  const isSwarm = labels?.[CLUSTER_LABEL] === name ? MANAGER_LABEL in labels : wantsSwarm;
+  const isSwarm = (await runsOnSwarm(engine, name)) ?? wantsSwarm;
   if (wantsSwarm !== undefined && wantsSwarm !== isSwarm) {
     const conflict = isSwarm
       ? 'on a Swarm, but the file has no swarm key'

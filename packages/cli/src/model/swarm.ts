@@ -5,6 +5,8 @@ import { releaseName } from './release-name.ts';
 
 /** The label of a cluster's overlay network. Its value is the ID of the manager that has the cluster's data. */
 export const MANAGER_LABEL = 'rollcall.manager';
+/** Docker gives the container of each task this label. */
+export const TASK_LABEL = 'com.docker.swarm.task.id';
 /** Images with a control port have this label. */
 export const CONTROL_LABEL = 'rollcall.control';
 

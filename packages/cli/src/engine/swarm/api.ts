@@ -23,6 +23,18 @@ export interface SwarmState {
   readonly tasks: readonly Task[];
 }
 
+/** An engine's place in its Swarm. See `Info` in https://github.com/moby/moby/blob/master/daemon/cluster/swarm.go */
+export interface SwarmIdentity {
+  /** Empty outside a Swarm, and while the engine is locked. */
+  readonly id: string;
+  /** This stays true when the Swarm loses its leader. */
+  readonly isManager: boolean;
+  /** `inactive` outside a Swarm; otherwise `pending`, `active`, `error` or `locked`. */
+  readonly state: string;
+  /** Why the engine cannot join or read its Swarm; empty if it reports no error. */
+  readonly error: string;
+}
+
 interface Call {
   readonly query?: object;
   readonly body?: object;
@@ -49,11 +61,17 @@ export class SwarmApi {
     this.cluster = cluster;
   }
 
-  /** The engine's ID in its Swarm, which is empty outside one. */
-  async identity(): Promise<{ readonly id: string; readonly isManager: boolean }> {
-    type Info = { Swarm?: { NodeID?: string; ControlAvailable?: boolean } };
+  async identity(): Promise<SwarmIdentity> {
+    type Info = {
+      Swarm?: { NodeID?: string; ControlAvailable?: boolean; LocalNodeState?: string; Error?: string };
+    };
     const { Swarm } = await this.call<Info>('report its system information', 'GET /info');
-    return { id: Swarm?.NodeID ?? '', isManager: Swarm?.ControlAvailable === true };
+    return {
+      id: Swarm?.NodeID ?? '',
+      isManager: Swarm?.ControlAvailable === true,
+      state: Swarm?.LocalNodeState || 'inactive',
+      error: Swarm?.Error ?? '',
+    };
   }
 
   async read(): Promise<SwarmState> {

@@ -3,25 +3,28 @@ import type { Progress } from '../../model/progress.ts';
 import { MANAGER_LABEL } from '../../model/swarm.ts';
 import { DockerEngine } from '../docker-engine.ts';
 import type { Engine } from '../engine.ts';
-import { SwarmApi } from './api.ts';
+import { SwarmApi, type SwarmIdentity } from './api.ts';
 import { SwarmEngine } from './swarm-engine.ts';
+
+const QUORUM_ADVICE = [
+  'A Swarm needs more than half of its managers. Start or reconnect them, and try again when `docker node ls` works.',
+  'If they are permanently lost, run `docker swarm init --force-new-cluster` on the remaining manager.',
+];
 
 /**
  * Returns the view of a Swarm from its manager.
  *
- * @throws CliError `SWARM_UNFIT` unless the engine is the manager on which the cluster was created
+ * @throws CliError `SWARM_UNFIT` unless the engine is the manager on which the cluster was created;
+ *   `ENGINE_FAILED` if it cannot read its Swarm
  */
 export async function connectToSwarm(
   engine: Engine,
   cluster: string,
   progress: Progress,
 ): Promise<SwarmEngine> {
-  const [{ id, isManager }, network] = await Promise.all([swarmIdentity(engine), engine.network(cluster)]);
-  if (!(isManager && engine instanceof DockerEngine)) {
-    throw new CliError('SWARM_UNFIT', `the engine at ${engine.host} is not the manager of a Swarm`, {
-      advice: id ? 'Set x-rollcall.host to the manager.' : 'Run `docker swarm init` there.',
-    });
-  }
+  const [identity, network] = await Promise.all([swarmIdentity(engine), engine.network(cluster)]);
+  requireReadableSwarm(engine, cluster, identity);
+  const { id } = identity;
   const swarm = new SwarmEngine(engine, cluster, id, progress);
   const owner = network?.labels[MANAGER_LABEL] ?? id;
   if (owner === id) return swarm;
@@ -32,8 +35,26 @@ export async function connectToSwarm(
   });
 }
 
-/** The engine's ID in its Swarm, which is empty outside one. */
-export async function swarmIdentity(engine: Engine): ReturnType<SwarmApi['identity']> {
-  if (!(engine instanceof DockerEngine)) return { id: '', isManager: false };
+/** @throws CliError `SWARM_UNFIT` unless the engine is a manager; `ENGINE_FAILED` if it cannot read its Swarm */
+export function requireReadableSwarm(
+  engine: Engine,
+  cluster: string,
+  { id, isManager, state, error }: SwarmIdentity,
+): asserts engine is DockerEngine {
+  if (isManager && error === '' && engine instanceof DockerEngine) return;
+  if (error === '' && ['active', 'inactive'].includes(state)) {
+    throw new CliError('SWARM_UNFIT', `the engine at ${engine.host} is not the manager of a Swarm`, {
+      advice: id ? 'Set x-rollcall.host to the manager.' : 'Run `docker swarm init` there.',
+    });
+  }
+  const why = error.replace(/\.$/, '') || `its Swarm state is "${state}"`;
+  const message = `the engine at ${engine.host} cannot read the Swarm of the cluster "${cluster}": ${why}`;
+  throw new CliError('ENGINE_FAILED', message, {
+    advice: state === 'locked' ? 'Run `docker swarm unlock` there, and then try again.' : QUORUM_ADVICE,
+  });
+}
+
+export async function swarmIdentity(engine: Engine): Promise<SwarmIdentity> {
+  if (!(engine instanceof DockerEngine)) return { id: '', isManager: false, state: 'inactive', error: '' };
   return await new SwarmApi(engine.docker, engine.host, '').identity();
 }

@@ -6,7 +6,7 @@ import type { EngineContainer } from '../../model/engine-container.ts';
 import { variablesOf } from '../../model/image-config.ts';
 import { CLUSTER_LABEL } from '../../model/labels.ts';
 import type { Progress } from '../../model/progress.ts';
-import { type SwarmSettings, swarmSettings } from '../../model/swarm.ts';
+import { type SwarmSettings, swarmSettings, TASK_LABEL } from '../../model/swarm.ts';
 import type { ContainerDefaults } from '../container-defaults.ts';
 import { DockerEngine } from '../docker-engine.ts';
 import { logLines, timedStdout } from '../docker-logs.ts';
@@ -37,7 +37,6 @@ import {
 
 export const CONTROL_KEY = 'control-key';
 export const SETTINGS_KEY = 'settings';
-const TASK_LABEL = 'com.docker.swarm.task.id';
 const DETACH_TIMEOUT_MS = 10_000;
 const POLL_MS = 200;
 
