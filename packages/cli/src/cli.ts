@@ -5,6 +5,7 @@ import { runCommand } from './commands/parser/run.ts';
 import { Suggestions } from './commands/parser/suggestions.ts';
 import type { Host } from './host.ts';
 import { CliError, CommandExit, EXIT } from './model/errors.ts';
+import { unmarked } from './model/verbatim.ts';
 import { clearLine } from './output/terminal-progress.ts';
 import { createPaint } from './output/text.ts';
 
@@ -43,8 +44,9 @@ export function report(
   const command = findCommand(words[0]);
   const help = command ? `rollcall ${commandName(command)} --help` : 'rollcall --help';
   const lines = code === 'USAGE' ? [...advice, `See \`${help}\`.`] : advice;
-  stderr.write(`${paint('red', 'rollcall:')} ${message} ${paint('gray', `[${code}]`)}\n`);
+  stderr.write(`${paint('red', 'rollcall:')} ${unmarked(message)} ${paint('gray', `[${code}]`)}\n`);
   // Indented lines quote another program's output.
-  for (const line of lines) stderr.write(`  ${line.startsWith(' ') ? line : suggestions.rewrite(line)}\n`);
+  for (const line of lines)
+    stderr.write(`  ${line.startsWith(' ') ? unmarked(line) : suggestions.rewrite(line)}\n`);
   return exitCode;
 }

@@ -6,7 +6,10 @@ import { execProgram } from '../engine/exec-program.ts';
 import { type PolledProgram, pollProgram } from '../engine/poll-program.ts';
 import { type FoundContainer, liveBalancers } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
+import { verbatim } from '../model/verbatim.ts';
 
+/** A text that may quote an app, a template or a setting. */
+const quoting = v.pipe(v.string(), v.transform(verbatim));
 const phase = v.picklist(['starting', 'running', 'draining', 'drained', 'stopped']);
 /**
  * The part of a node's status that the CLI reads. Other fields are ignored, because the image may be older or newer.
@@ -27,7 +30,7 @@ const nodeStatus = v.looseObject({
     }),
   ),
   services: v.fallback(v.array(v.looseObject({ name: v.string(), up: v.boolean(), since: v.number() })), []),
-  problem: v.exactOptional(v.string()),
+  problem: v.exactOptional(quoting),
   roleStatus: v.unknown(),
 });
 
@@ -125,20 +128,20 @@ const balancerViewSchema = v.object({
       service: v.string(),
       routes: v.array(v.string()),
       inMaintenance: v.exactOptional(v.literal(true)),
-      refusedSettings: v.exactOptional(v.array(v.object({ setting: v.string(), reason: v.string() }))),
+      refusedSettings: v.exactOptional(v.array(v.object({ setting: v.string(), reason: quoting }))),
     }),
   ),
-  refused: v.array(v.object({ name: v.string(), reason: v.string() })),
+  refused: v.array(v.object({ name: v.string(), reason: quoting })),
   refusedClaims: v.array(
     v.object({
       service: v.string(),
       route: v.string(),
-      reason: v.string(),
+      reason: quoting,
       heldBy: v.exactOptional(v.string()),
     }),
   ),
   acceptsHeldPorts: v.exactOptional(v.boolean()),
-  templateProblem: v.exactOptional(v.string()),
+  templateProblem: v.exactOptional(quoting),
   https: v.exactOptional(
     v.object({
       hosts: v.array(
@@ -157,7 +160,7 @@ const balancerViewSchema = v.object({
       problem: v.exactOptional(v.string()),
     }),
   ),
-  stories: v.record(v.string(), v.array(v.object({ at: v.string(), what: v.string(), cause: v.string() }))),
+  stories: v.record(v.string(), v.array(v.object({ at: v.string(), what: v.string(), cause: quoting }))),
 });
 
 /** Views by balancer. A value is undefined if the balancer has none yet, or has an incompatible one. */

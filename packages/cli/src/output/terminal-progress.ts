@@ -1,4 +1,5 @@
 import type { Progress } from '../model/progress.ts';
+import { unmarked } from '../model/verbatim.ts';
 import type { Output } from './stream.ts';
 import { asTyped, createPaint } from './text.ts';
 
@@ -33,7 +34,7 @@ export class TerminalProgress implements Progress {
     const paint = createPaint(this.#output);
     const seconds = ((performance.now() - this.#startedAt) / 1000).toFixed(1);
     this.end();
-    this.#output.write(`  ${what}  ${paint('gray', `${seconds} s`)}\n`);
+    this.#output.write(`  ${unmarked(what)}  ${paint('gray', `${seconds} s`)}\n`);
   }
 
   print(text: string): void {
@@ -48,10 +49,10 @@ export class TerminalProgress implements Progress {
   waiting(what: string, live = what): void {
     if (this.#output.isTTY) {
       const seconds = Math.floor((performance.now() - this.#startedAt) / 1000);
-      const line = `  waiting for ${live} … ${seconds} s`;
+      const line = `  waiting for ${unmarked(live)} … ${seconds} s`;
       this.#output.write(`${CLEAR_LINE}${line.slice(0, (this.#output.columns || 80) - 1)}`);
     } else if (!this.#awaited.has(what)) {
-      this.#output.write(`  waiting for ${what}\n`);
+      this.#output.write(`  waiting for ${unmarked(what)}\n`);
     }
     this.#awaited.add(what);
   }

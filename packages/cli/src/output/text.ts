@@ -1,6 +1,8 @@
 /** Formatting helpers for terminal output. */
+
 import { fileURLToPath } from 'node:url';
 import { styleText } from 'node:util';
+import { unmarked } from '../model/verbatim.ts';
 import { commandName } from './command-name.ts';
 import type { Output } from './stream.ts';
 
@@ -21,7 +23,8 @@ export const COMMAND = commandName(process.env, fileURLToPath(import.meta.url));
 const SUGGESTION = /(?<=`)rollcall [^`\n]+(?=`)|(?<=^ {2})rollcall \S.*/gm;
 
 /**
- * Rewrites each `rollcall …` in a text to the command that the user has to type.
+ * Rewrites each `rollcall …` in a text to the command that the user has to type. Text that is marked as `verbatim` is
+ * restored instead.
  *
  * @param extraOptions returns the options to add, given the words between `rollcall` and any `--`
  */
@@ -29,12 +32,13 @@ export function asTyped(
   text: string,
   extraOptions: (words: readonly string[]) => string[] = () => [],
 ): string {
-  return text.replaceAll(SUGGESTION, (suggestion) => {
+  const completed = text.replaceAll(SUGGESTION, (suggestion) => {
     const [, ...words] = suggestion.split(' ');
     const end = words.includes('--') ? words.indexOf('--') : words.length;
     const own = words.slice(0, end);
     return [COMMAND, ...own, ...extraOptions(own), ...words.slice(end)].join(' ');
   });
+  return unmarked(completed);
 }
 
 /** Lines under a heading; empty when there are none. */

@@ -4,6 +4,7 @@ import { type FoundContainer, isLive, isPlaceholder } from '../../model/containe
 import { serviceFlag } from '../../model/flags.ts';
 import { servesNames } from '../../model/service-names.ts';
 import { DEFAULT_SERVICE } from '../../model/service-variables.ts';
+import { verbatim } from '../../model/verbatim.ts';
 import { exitsText, readAllExits, timesText } from '../exits.ts';
 import type { ReadStatus } from '../node-status.ts';
 import { outOfMemoryNotes } from '../out-of-memory.ts';
@@ -40,7 +41,8 @@ export async function describeProblem(
   }
   const life = await engine.life(id);
   if (container.role === 'plain') return plainProblem(container, life);
-  if (life.taskStatus) return await withLastLine(`its task is ${life.taskStatus}`, engine, container);
+  if (life.taskStatus)
+    return await withLastLine(`its task is ${verbatim(life.taskStatus)}`, engine, container);
   if (isLive(container) || life.state === 'running') {
     // Between two crashes, the engine does not report the previous exit code.
     if (life.restarts === 0) return undefined;
@@ -63,7 +65,8 @@ function notStartedText(container: FoundContainer, life: ContainerLife): string 
   const { role, state } = container;
   const command = startCommand(container);
   // A restart policy does not retry a failed start, such as on an overlay network while the Swarm has no leader.
-  if (life.startError) return `Docker could not start it: ${life.startError}; retry with \`${command}\``;
+  if (life.startError)
+    return `Docker could not start it: ${verbatim(life.startError)}; retry with \`${command}\``;
   if (state === 'created') return `it was never started; start it with \`${command}\``;
   const isClean = life.exitCode === 0 || (role === 'plain' && life.exitCode === SIGTERM_EXIT_CODE);
   if (isClean && life.state === 'exited') return `it was stopped; start it with \`${command}\``;
@@ -83,7 +86,7 @@ async function withLastLine(what: string, engine: Engine, { id }: FoundContainer
   for await (const line of engine.logs(id, { follow: false, tail: 1 })) last = line;
   const parsed = v.safeParse(jsonLine, last);
   const line = parsed.success ? parsed.output.msg : last;
-  return line === undefined ? what : `${what}: ${line}`;
+  return line === undefined ? what : `${what}: ${verbatim(line)}`;
 }
 
 /** Returns the command that starts a stopped container. */
