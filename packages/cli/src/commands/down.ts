@@ -1,7 +1,7 @@
 import { allContainers, type Cluster, readCluster } from '../cluster/cluster.ts';
 import { rejectComposeCluster } from '../cluster/compose-guard.ts';
 import { otherClusters } from '../cluster/lookup.ts';
-import { readOverview } from '../cluster/overview/overview.ts';
+import { readOverview } from '../cluster/overview/read-overview.ts';
 import { removeOneOffs } from '../deploy/one-off/remove.ts';
 import type { Orchestrator } from '../deploy/orchestrator.ts';
 import { removeUnusedHolders } from '../deploy/ports/holders.ts';

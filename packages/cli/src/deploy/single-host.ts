@@ -1,6 +1,7 @@
 import { type Cluster, readCluster } from '../cluster/cluster.ts';
 import { setDrained } from '../cluster/node-status.ts';
-import { type Overview, readOverview } from '../cluster/overview/overview.ts';
+import type { Overview } from '../cluster/overview/overview.ts';
+import { readOverview } from '../cluster/overview/read-overview.ts';
 import { readerWithUnmanagedNodes, withUnmanagedNodes } from '../cluster/unmanaged.ts';
 import type { Engine, LogOptions } from '../engine/engine.ts';
 import type { AttachedProcess, ExecOptions } from '../engine/processes.ts';

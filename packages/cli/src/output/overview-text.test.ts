@@ -20,11 +20,11 @@ const seen: Observations = {
     foundContainer('s2', { state: 'exited' }),
     foundContainer('s3'),
   ],
-  exitCodes: new Map([['s2', 137]]),
-  problems: new Map([['s3', 'the app is not ready: 500']]),
+  exitCodes: new Map([['id-s2', 137]]),
+  problems: new Map([['id-s3', 'the app is not ready: 500']]),
   statuses: new Map([
     [
-      'ha',
+      'id-ha',
       status('ha', {
         role: 'balancer',
         members: [{ name: 'removed', address: '10.0.0.9', status: 'leaving' }],
@@ -42,9 +42,9 @@ const seen: Observations = {
         },
       }),
     ],
-    ['ha2', undefined],
-    ['s1', status('s1')],
-    ['s3', status('s3', { phase: 'draining', problem: 'the app is not ready: 500' })],
+    ['id-ha2', undefined],
+    ['id-s1', status('s1')],
+    ['id-s3', status('s3', { phase: 'draining', problem: 'the app is not ready: 500' })],
   ]),
 };
 
@@ -125,7 +125,7 @@ describe('with several services', () => {
     ],
     problems: new Map(),
     exitCodes: new Map(),
-    statuses: new Map([['ha', status('ha', { role: 'balancer', roleStatus })]]),
+    statuses: new Map([['id-ha', status('ha', { role: 'balancer', roleStatus })]]),
   });
 
   it('has the routes of each, and the refused ones', () => {
@@ -173,10 +173,10 @@ it('shows services without nodes, and nodes that were started by hand', () => {
   const hand = foundContainer('my-node', { service: undefined, state: 'restarting', isByHand: true });
   const overview = buildOverview('blue', {
     containers: [foundBalancer('ha'), placeholder, hand],
-    exitCodes: new Map([['my-node', 78]]),
+    exitCodes: new Map([['id-my-node', 78]]),
     statuses: new Map([
       [
-        'ha',
+        'id-ha',
         status('ha', {
           role: 'balancer',
           roleStatus: {
@@ -188,7 +188,7 @@ it('shows services without nodes, and nodes that were started by hand', () => {
         }),
       ],
     ]),
-    problems: new Map([['my-node', 'it keeps exiting, with exit code 78, 3 times: a wrong port']]),
+    problems: new Map([['id-my-node', 'it keeps exiting, with exit code 78, 3 times: a wrong port']]),
   });
   expect(overviewText(overview, new Date(90_000), (_colour, text) => text)).toBe(
     `BALANCER  CONTAINER  IMAGE             AGE    ADDRESSES
@@ -217,7 +217,7 @@ it('shows the routes of a service for each balancer when they differ', () => {
 });
 
 it('ignores the status of another Rollcall', () => {
-  const statuses = new Map([['ha', status('ha', { roleStatus: { servers: 'none' } })]]);
+  const statuses = new Map([['id-ha', status('ha', { roleStatus: { servers: 'none' } })]]);
   const containers = [foundBalancer('ha'), foundContainer('s1')];
   const { nodes } = buildOverview('rollcall', {
     containers,
@@ -256,7 +256,7 @@ it.each([
     containers: [
       { ...foundBalancer('ha'), mounts: [{ type: 'bind', source: '/srv', path, isWritable: false }] },
     ],
-    statuses: new Map([['ha', status('ha', { role: 'balancer', roleStatus })]]),
+    statuses: new Map([['id-ha', status('ha', { role: 'balancer', roleStatus })]]),
   });
   expect(
     overviewText(overview, new Date(), (_color, text) => text).includes('no route has a host name'),
@@ -269,4 +269,19 @@ it('suggests `deploy` for an unpublished port on a Swarm', () => {
   expect(overviewText(overview, new Date(0), (_colour, text) => text)).toContain(
     'x-rollcall.route, `rollcall deploy` publishes it',
   );
+});
+
+it('shows containers with the same node name under their container names', () => {
+  const overview = buildOverview('blue', {
+    containers: [
+      foundContainer('app', { id: 'a', name: 'old', state: 'exited', isByHand: true }),
+      foundContainer('app', { id: 'b', name: 'new', isByHand: true }),
+    ],
+    exitCodes: new Map([['a', 137]]),
+    statuses: new Map([['b', status('app')]]),
+    problems: new Map([['a', 'it exited with exit code 137']]),
+  });
+  const text = overviewText(overview, new Date(0), (_color, each) => each);
+  expect(text).toMatch(/^old +exited \(137\).*\nnew \(app\) +running/m);
+  expect(text).toContain('Problems\n  old: it exited with exit code 137\n');
 });

@@ -17,7 +17,9 @@ const NOTHING = '-';
 /** What `ps` prints: the balancers, the nodes, and what needs attention. */
 export function overviewText(overview: Overview, now: Date, paint: Paint, engineHost?: string): string {
   const { services, refused, problems } = overview;
-  const titles = new Map(overview.nodes.map((line) => [line.node, lineTitle(line)]));
+  const titles = new Map(
+    overview.nodes.map((line) => [line.node, line.container?.sharesNodeName ? line.node : lineTitle(line)]),
+  );
   const balancers = overview.nodes.filter(({ role }) => role === 'balancer');
   const nodes = overview.nodes.filter(({ role }) => role === 'backend');
   const groups = isPlain(overview)
@@ -34,7 +36,7 @@ export function overviewText(overview: Overview, now: Date, paint: Paint, engine
   const refusals = refused.map(({ by, name, reason }) => `${name} (at ${by}): ${reason}`);
   const problemLines = [
     ...(overview.swarm ?? []).flatMap((host) => host.problems.map((problem) => `${host.name}: ${problem}`)),
-    ...problems.map(({ node, problem }) => `${titles.get(node) ?? node}: ${problem}`),
+    ...problems.map(({ node, container, problem }) => `${container ?? titles.get(node) ?? node}: ${problem}`),
   ];
   const parts = [
     hostsTable(overview, paint),
@@ -179,6 +181,7 @@ function containerCells(
 }
 
 function lineTitle({ node, container }: Pick<NodeLine, 'node' | 'container'>): string {
+  if (container?.sharesNodeName) return container.name;
   return container ? displayName({ node, ...container }) : node;
 }
 

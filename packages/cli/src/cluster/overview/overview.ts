@@ -2,25 +2,21 @@ import type { ComposeOrigin } from '../../model/container.ts';
 import {
   type ContainerState,
   type FoundContainer,
-  isLive,
   isPlaceholder,
   type Published,
   type Role,
 } from '../../model/container.ts';
-import { plainContainers } from '../../model/labels.ts';
 import { byNumber } from '../../model/names.ts';
-import type { Cluster } from '../cluster.ts';
 import {
   type BalancerViews,
   balancerView,
+  balancerViews,
   type ReadStatus,
-  readStatuses,
   type Server,
   type Statuses,
 } from '../node-status.ts';
 import type { SwarmHostLine } from '../swarm/host-lines.ts';
 import { type HostLine, hostLines, lacksHttpsHost } from './hosts.ts';
-import { describeProblem } from './problem.ts';
 import {
   type RefusedRoute,
   refusedRoutes,
@@ -30,7 +26,6 @@ import {
   type UnpublishedPort,
   unpublishedPorts,
 } from './services.ts';
-import { untroubledNodes } from './untroubled.ts';
 
 /** A cluster's containers and how its balancers see them. `rollcall ps --json` prints this. */
 export interface Overview {
@@ -53,7 +48,12 @@ export interface Overview {
   /** The machines, if the cluster runs on a Swarm. */
   readonly swarm?: readonly SwarmHostLine[];
   /** The problems that the nodes or the engine report. */
-  readonly problems: readonly { readonly node: string; readonly problem: string }[];
+  readonly problems: readonly {
+    readonly node: string;
+    /** The container's name, if several containers have this node name. */
+    readonly container?: string;
+    readonly problem: string;
+  }[];
 }
 
 export interface NodeLine {
@@ -92,6 +92,8 @@ export interface ContainerLine {
   readonly app: string | null;
   /** The container is unmanaged. */
   readonly isByHand?: true;
+  /** Another container has the same node name. */
+  readonly sharesNodeName?: true;
   /** The project and the service of Docker Compose that it belongs to. */
   readonly compose?: Pick<ComposeOrigin, 'project' | 'service'>;
   /** It is a placeholder, not a node: it keeps the spec of a service without nodes. */
@@ -100,80 +102,45 @@ export interface ContainerLine {
   readonly release?: number;
 }
 
-/** The inputs of an overview. */
+/** The inputs of an overview. They are keyed by container ID, because unmanaged containers can share a node name. */
 export interface Observations {
   readonly containers: readonly FoundContainer[];
-  /** The exit codes of stopped containers, by node. */
-  readonly exitCodes: ReadonlyMap<string, number>;
-  /** The nodes that are running and have nothing else to report. */
+  /** The exit codes of stopped containers. */
+  readonly exitCodes: ReadonlyMap<string, number | undefined>;
+  /** The containers that are running and have nothing else to report. */
   readonly untroubled?: ReadonlySet<string>;
   /** The statuses of the other running containers. */
-  readonly statuses: Statuses;
-  /** By node. */
+  readonly statuses: ReadonlyMap<string, ReadStatus | undefined>;
   readonly problems: ReadonlyMap<string, string | undefined>;
-}
-
-export async function readOverview(cluster: Cluster): Promise<Overview> {
-  const plain = plainContainers(cluster).map(async (container): Promise<PlainLine> => {
-    const { id, node, service = node, state } = container;
-    const exitCode =
-      isLive(container) || state === 'created' ? undefined : (await cluster.engine.life(id)).exitCode;
-    return { node, service, container: containerLine(container, exitCode) };
-  });
-  const [nodes, lines, problems] = await Promise.all([
-    readNodes(cluster),
-    Promise.all(plain),
-    readPlainProblems(cluster),
-  ]);
-  return lines.length > 0 ? { ...nodes, plain: lines, problems: [...nodes.problems, ...problems] } : nodes;
-}
-
-async function readPlainProblems(cluster: Cluster): Promise<Overview['problems']> {
-  const problems = plainContainers(cluster)
-    .filter(({ state }) => state !== 'running')
-    .map(async (container) => {
-      const problem = await describeProblem(cluster.engine, container, undefined);
-      return problem === undefined ? [] : [{ node: container.node, problem }];
-    });
-  return (await Promise.all(problems)).flat();
-}
-
-async function readNodes({ name, engine, containers }: Cluster): Promise<Overview> {
-  const ended = containers.filter((each) => !isLive(each) && each.state !== 'created');
-  const exitCodes = ended.map(async ({ id, node }) => [node, (await engine.life(id)).exitCode] as const);
-  const untroubled = await untroubledNodes(engine, containers);
-  const others = containers.filter(({ node }) => !untroubled.has(node));
-  const statuses = await readStatuses(engine, others.filter(isLive));
-  const problems = others.map(
-    async (each) => [each.node, await describeProblem(engine, each, statuses.get(each.node))] as const,
-  );
-  return buildOverview(name, {
-    containers,
-    exitCodes: new Map(await Promise.all(exitCodes)),
-    untroubled,
-    statuses,
-    problems: new Map(await Promise.all(problems)),
-  });
 }
 
 export function buildOverview(cluster: string, observed: Observations): Overview {
   const { containers, exitCodes, untroubled, statuses, problems } = observed;
-  const balancers = containers.filter(({ role, node }) => role === 'balancer' && statuses.has(node));
-  const views: BalancerViews = new Map(balancers.map(({ node }) => [node, balancerView(statuses.get(node))]));
+  const shared = sharedNodeNames(containers);
+  const balancers = containers.filter(({ role, id }) => role === 'balancer' && statuses.has(id));
+  const balancerStatuses: Statuses = new Map(balancers.map(({ node, id }) => [node, statuses.get(id)]));
+  const views = balancerViews(balancerStatuses);
   const own = containers.map((container): NodeLine => {
-    const { node, role, service = null } = container;
+    const { id, node, role, service = null } = container;
+    const namesakes = shared.has(node)
+      ? containers.filter((each) => each.node === node && each.id !== id)
+      : [];
+    const otherInstances = namesakes.flatMap((each) => statuses.get(each.id)?.boot ?? []);
     return {
       node,
       role,
       service,
-      container: containerLine(container, exitCodes.get(node)),
-      phase: untroubled?.has(node) ? 'running' : (statuses.get(node)?.phase ?? null),
-      seenBy: role === 'balancer' ? {} : seenBy(node, views),
+      container: {
+        ...containerLine(container, exitCodes.get(id)),
+        ...(shared.has(node) && { sharesNodeName: true as const }),
+      },
+      phase: untroubled?.has(id) ? 'running' : (statuses.get(id)?.phase ?? null),
+      seenBy: role === 'balancer' ? {} : seenBy(node, views, otherInstances),
     };
   });
   return {
     cluster,
-    nodes: [...own, ...nodesElsewhere(observed, views)],
+    nodes: [...own, ...nodesElsewhere(containers, balancerStatuses, views)],
     services: serviceLines(containers, views),
     hosts: hostLines(views),
     ...(lacksHttpsHost(balancers, views) && { lacksHttpsHost: true as const }),
@@ -181,16 +148,29 @@ export function buildOverview(cluster: string, observed: Observations): Overview
     refusedSettings: refusedSettings(views),
     unpublished: unpublishedPorts(containers, views),
     refused: [...views].flatMap(([by, view]) => view?.refused.map((refused) => ({ by, ...refused })) ?? []),
-    problems: containers.flatMap(({ node }) => {
-      const view = views.get(node);
-      const known = [problems.get(node), view?.templateProblem, view?.https?.problem];
-      return [...new Set(known)].flatMap((problem) => (problem === undefined ? [] : [{ node, problem }]));
+    problems: containers.flatMap(({ id, node, name }) => {
+      const view = balancerView(statuses.get(id));
+      const known = [problems.get(id), view?.templateProblem, view?.https?.problem];
+      const subject = { node, ...(shared.has(node) && { container: name }) };
+      return [...new Set(known)].flatMap((problem) =>
+        problem === undefined ? [] : [{ ...subject, problem }],
+      );
     }),
   };
 }
 
+/** The node names that several containers have. */
+export function sharedNodeNames(containers: readonly FoundContainer[]): Set<string> {
+  const names = containers.map(({ node }) => node);
+  return new Set(names.filter((name, index) => names.indexOf(name) !== index));
+}
+
 /** Nodes that the balancers know, and that have no container here. */
-function nodesElsewhere({ containers, statuses }: Observations, views: BalancerViews): NodeLine[] {
+function nodesElsewhere(
+  containers: readonly FoundContainer[],
+  statuses: Statuses,
+  views: BalancerViews,
+): NodeLine[] {
   const known = new Set(containers.map(({ node }) => node));
   const servers = [...views].flatMap(([balancer, view]) => {
     // A leaving member usually had a container here that was just removed.
@@ -212,10 +192,15 @@ function nodesElsewhere({ containers, statuses }: Observations, views: BalancerV
     }));
 }
 
-function seenBy(node: string, views: BalancerViews): NodeLine['seenBy'] {
+/** @param otherInstances the instance IDs of other containers with the same node name */
+function seenBy(
+  node: string,
+  views: BalancerViews,
+  otherInstances: readonly string[] = [],
+): NodeLine['seenBy'] {
   return Object.fromEntries(
     [...views].map(([balancer, view]) => {
-      const server = view?.servers.find((each) => each.node === node);
+      const server = view?.servers.find((each) => each.node === node && !otherInstances.includes(each.boot));
       if (!server) return [balancer, null];
       const { state, up, inFlight, suspect } = server;
       return [balancer, { state, up, inFlight, suspect }];
@@ -223,7 +208,7 @@ function seenBy(node: string, views: BalancerViews): NodeLine['seenBy'] {
   );
 }
 
-function containerLine(container: FoundContainer, exitCode: number | undefined): ContainerLine {
+export function containerLine(container: FoundContainer, exitCode: number | undefined): ContainerLine {
   const { name, id, state, imageId, createdAt, spec, isByHand, compose, host } = container;
   return {
     name,

@@ -19,11 +19,13 @@ const SIGTERM_EXIT_CODE = 143;
  * Describes what is known to be wrong with a container.
  *
  * @param status the node's status, if it is running
+ * @param inspected the container's state, if the caller has already inspected it
  */
 export async function describeProblem(
   engine: Engine,
   container: FoundContainer,
   status: ReadStatus | undefined,
+  inspected?: ContainerLife,
 ): Promise<string | undefined> {
   const { id, name, state, closedPorts } = container;
   if (isPlaceholder(container)) return undefined;
@@ -39,7 +41,7 @@ export async function describeProblem(
     const exits = await readAllExits(engine, container, status);
     return [status.problem, ...kills, ...exits.map(exitsText)].join('; ');
   }
-  const life = await engine.life(id);
+  const life = inspected ?? (await engine.life(id));
   if (container.role === 'plain') return plainProblem(container, life);
   if (life.taskStatus)
     return await withLastLine(`its task is ${verbatim(life.taskStatus)}`, engine, container);

@@ -13,5 +13,5 @@ it('names only running nodes whose file has content', async () => {
     ...(['paused', 'restarting', 'exited'] as const).map((state) => foundContainer(state, { state })),
     foundBalancer('ha'),
   ];
-  expect(await untroubledNodes({ fileSize }, containers)).toEqual(new Set(['s1']));
+  expect(await untroubledNodes({ fileSize }, containers)).toEqual(new Set(['id-s1']));
 });

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readCluster } from '../../cluster/cluster.ts';
-import { readOverview } from '../../cluster/overview/overview.ts';
+import { readOverview } from '../../cluster/overview/read-overview.ts';
 import type { Engine } from '../../engine/engine.ts';
 import { type FoundContainer, liveBalancers } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';

@@ -1,0 +1,54 @@
+import { type FoundContainer, isLive } from '../../model/container.ts';
+import { plainContainers } from '../../model/labels.ts';
+import type { Cluster } from '../cluster.ts';
+import { readStatus } from '../node-status.ts';
+import { buildOverview, containerLine, type Overview, sharedNodeNames } from './overview.ts';
+import { describeProblem } from './problem.ts';
+import { untroubledNodes } from './untroubled.ts';
+
+export async function readOverview(cluster: Cluster): Promise<Overview> {
+  const [overview, plain] = await Promise.all([
+    readNodes(cluster),
+    Promise.all(plainContainers(cluster).map((each) => observe(cluster, each))),
+  ]);
+  if (plain.length === 0) return overview;
+  const lines = plain.map(({ container, exitCode }) => {
+    const { node, service = node } = container;
+    return { node, service, container: containerLine(container, exitCode) };
+  });
+  const problems = plain.flatMap(({ container: { node }, problem }) =>
+    problem === undefined ? [] : [{ node, problem }],
+  );
+  return { ...overview, plain: lines, problems: [...overview.problems, ...problems] };
+}
+
+async function readNodes(cluster: Cluster): Promise<Overview> {
+  const { name, engine, containers } = cluster;
+  // Only the instance ID in a status shows which of several containers with one node name a balancer uses.
+  const shared = sharedNodeNames(containers);
+  const untroubled = await untroubledNodes(
+    engine,
+    containers.filter(({ node }) => !shared.has(node)),
+  );
+  const others = containers.filter(({ id }) => !untroubled.has(id));
+  const observed = await Promise.all(others.map((each) => observe(cluster, each)));
+  const live = observed.filter(({ container }) => isLive(container));
+  return buildOverview(name, {
+    containers,
+    untroubled,
+    exitCodes: new Map(observed.map(({ container, exitCode }) => [container.id, exitCode])),
+    statuses: new Map(live.map(({ container, status }) => [container.id, status])),
+    problems: new Map(observed.map(({ container, problem }) => [container.id, problem])),
+  });
+}
+
+/** Inspects a container at most once, so that its exit code and its problem describe the same moment. */
+async function observe(cluster: Cluster, container: FoundContainer) {
+  const { engine } = cluster;
+  const { id, role, state } = container;
+  if (role === 'plain' && state === 'running') return { container };
+  const status = role !== 'plain' && isLive(container) ? await readStatus(engine, container) : undefined;
+  const life = isLive(container) || state === 'created' ? undefined : await engine.life(id);
+  const problem = await describeProblem(engine, container, status, life);
+  return { container, status, exitCode: life?.exitCode, problem };
+}
