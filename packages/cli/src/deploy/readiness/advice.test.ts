@@ -13,3 +13,9 @@ it('advice for bad responses names the check as the service defines it', () => {
   expect(badResponsesAdvice({ isFromFile: true })).toContain('set x-rollcall.check to');
   expect(badResponsesAdvice({})).toContain('set ROLLCALL_CHECK to');
 });
+
+it('a variable that advice only names becomes its key, if it has one', () => {
+  expect(asFileKeys('Set ROLLCALL_CHECK or ROLLCALL_CHECK_HOST.')).toBe(
+    'Set x-rollcall.check or ROLLCALL_CHECK_HOST.',
+  );
+});

@@ -27,11 +27,10 @@ export function notReadyAdvice(reasons: readonly string[], readyTimeoutMs: numbe
 
 /** Advice for new nodes that are ready, but fail requests. */
 export function badResponsesAdvice(spec: Pick<Spec, 'isFromFile'> | undefined): string {
-  const check = spec?.isFromFile ? 'x-rollcall.check' : 'ROLLCALL_CHECK';
-  return (
-    `If the app only fails while it starts, set ${check} to a path that shows when it is ready. ` +
-    'To deploy it regardless of its responses, add --watch 0.'
-  );
+  const advice =
+    'If the app only fails while it starts, set ROLLCALL_CHECK to a path that shows when it is ready. ' +
+    'To deploy it regardless of its responses, add --watch 0.';
+  return spec?.isFromFile ? asFileKeys(advice) : advice;
 }
 
 const FILE_KEYS: Readonly<Record<string, string>> = {
@@ -39,10 +38,9 @@ const FILE_KEYS: Readonly<Record<string, string>> = {
   ROLLCALL_PORT: 'x-rollcall.port',
 };
 
-/** Rewrites the options in advice as the keys of an app file. */
+/** Rewrites the options and variables in advice as the keys of an app file. */
 export function asFileKeys(advice: string): string {
-  return advice.replace(
-    /-e (ROLLCALL_\w+)=/g,
-    (_, name: string) => `${FILE_KEYS[name] ?? `environment.${name}`}: `,
-  );
+  return advice
+    .replace(/-e (ROLLCALL_\w+)=/g, (_, name: string) => `${FILE_KEYS[name] ?? `environment.${name}`}: `)
+    .replace(/ROLLCALL_\w+/g, (name) => FILE_KEYS[name] ?? name);
 }
