@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { rollcall } from '../cli.ts';
 import { readData } from '../deploy/init/yaml-text.ts';
+import { recordingHost } from './test-host.ts';
 
 let directory: string;
 beforeEach(async () => {
@@ -21,11 +22,8 @@ const write = (name: string, content: string | Buffer) => writeFile(join(directo
 const read = (name = 'compose.yaml') => readFile(join(directory, name), 'utf8');
 
 async function init(...words: string[]) {
-  let text = '';
-  const output = { write: (chunk: string) => (text += chunk) };
-  const connect = () => Promise.reject(new Error('init needs no engine'));
-  const host = { stdout: output, stderr: output, signal: new AbortController().signal, directory, connect };
-  return { code: await rollcall(['init', ...words], host), text };
+  const host = recordingHost({ directory });
+  return { code: await rollcall(['init', ...words], host), text: host.text() };
 }
 
 it('writes a file for a Dockerfile, and warns about a .env in the image', async () => {
