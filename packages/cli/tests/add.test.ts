@@ -2,10 +2,10 @@ import { Stage, type TestContainer, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { ClusterUnderTest, imageWith, lostDuring } from './cluster-under-test.ts';
 
-/** A web server without any part of Rollcall that answers with its host name, as the demo app does. */
+/** A web server without any part of Rollcall that responds with its host name, as the demo app does. */
 const APP = `
-  const answer = JSON.stringify({ host: require('node:os').hostname() });
-  require('node:http').createServer((_, response) => response.end(answer)).listen(8000);
+  const body = JSON.stringify({ host: require('node:os').hostname() });
+  require('node:http').createServer((_, response) => response.end(body)).listen(8000);
   process.on('SIGTERM', () => process.exit());`;
 
 /** The tests build on each other: each starts from the state that the previous one left. */
@@ -34,8 +34,8 @@ afterAll(async () => {
 
 const networks = async () => Object.keys((await app.inspect()).NetworkSettings.Networks);
 const webNode = async () => Object.keys(await cluster.containers()).find((node) => /^s\d/.test(node)) ?? '';
-const untilAnswering = (...hosts: string[]) =>
-  until(`${hosts.join(', ')} to answer`, () => cluster.answering(), {
+const untilResponding = (...hosts: string[]) =>
+  until(`${hosts.join(', ')} to respond`, () => cluster.responding(), {
     accept: (seen) => seen.join() === hosts.join(),
     limitMs: 300_000,
   });
@@ -81,7 +81,7 @@ it('scale, deploy and up do not change it', async () => {
 });
 
 it('it returns by itself after a restart of the container', async () => {
-  const lost = (await cluster.answering()).filter((host) => host.startsWith('status'));
+  const lost = (await cluster.responding()).filter((host) => host.startsWith('status'));
   expect(lost).toEqual([]);
   const web = await webNode();
   // The engine restarts the sidecar once. Paused, it cannot end before the app is back.
@@ -90,7 +90,7 @@ it('it returns by itself after a restart of the container', async () => {
   await until('the sidecar to be paused', () => sidecar.pause().then(() => true));
   await app.restart();
   await sidecar.unpause();
-  await untilAnswering(web, 'shop');
+  await untilResponding(web, 'shop');
 });
 
 it('add brings it back after the container was stopped for longer', async () => {
@@ -107,7 +107,7 @@ it('add brings it back after the container was stopped for longer', async () => 
   });
   await app.start();
   await cluster.succeed('add', shop, '--name', 'shop');
-  await untilAnswering(web, 'shop');
+  await untilResponding(web, 'shop');
 });
 
 it('remove takes it out without losing a request', async () => {
@@ -121,7 +121,7 @@ it.each([
   [['add', 'SHOP'], '--port is missing'],
   [['add', 'SHOP', '--port', '80', '--name', 'ha'], 'already has a node "ha"'],
   [['remove', 'ha'], 'ha was not added'],
-])('%j is refused', async (words, message) => {
+])('%j is rejected', async (words, message) => {
   const [command = '', ...rest] = words.map((word) => (word === 'SHOP' ? shop : word));
   expect((await cluster.run(command, ...rest)).stderr).toContain(message);
   expect(await networks()).toEqual(['bridge']);

@@ -23,7 +23,7 @@ describe('up', () => {
     const output = await cluster.up();
     expect(output).toContain(`http://127.0.0.1:${cluster.http}/`);
     expect(output).toContain(`http://127.0.0.1:${cluster.stats}/`);
-    expect(await cluster.answering()).toEqual(['s1', 's2']);
+    expect(await cluster.responding()).toEqual(['s1', 's2']);
   });
 
   it('changes nothing the second time', async () => {
@@ -50,7 +50,7 @@ describe('up', () => {
   });
 });
 
-it('up refuses a second service without a route, and changes nothing', async () => {
+it('up rejects a second service without a route, and changes nothing', async () => {
   const before = await cluster.containers();
   const { code, stdout, stderr } = await cluster.run('up', '--service', 'shop');
   expect({ code, stdout }).toEqual({ code: 1, stdout: '' });
@@ -61,7 +61,7 @@ it('up refuses a second service without a route, and changes nothing', async () 
   expect(await cluster.containers()).toEqual(before);
 });
 
-it('up refuses an image that does not say where its app listens, says what to do, and changes nothing', async () => {
+it('up rejects an image that does not say where its app listens, says what to do, and changes nothing', async () => {
   const before = await cluster.containers();
   const image = await stage.image('portless', 'FROM scratch\nCMD ["/app"]\n');
   const { code, stderr } = await cluster.run('up', '--image', image);
@@ -117,7 +117,7 @@ describe('scale', () => {
 
   it('removes all nodes', async () => {
     await cluster.succeed('scale', '0');
-    expect(await cluster.answering()).toEqual(['status 503']);
+    expect(await cluster.responding()).toEqual(['status 503']);
   });
 
   it('waits for another command, which ps does not', async () => {
@@ -198,7 +198,7 @@ describe('drain', () => {
     expect(await cluster.succeed('drain', 's1')).toBe(
       's1 is out of rotation at ha; no requests were in flight\n',
     );
-    expect(await cluster.answering()).toEqual(['s2']);
+    expect(await cluster.responding()).toEqual(['s2']);
     const { nodes } = await cluster.ps();
     const s1 = nodes.find(({ node }) => node === 's1');
     expect(s1).toMatchObject({ phase: 'drained', container: { state: 'running' } });
@@ -209,7 +209,7 @@ describe('drain', () => {
     await cluster.expectServedBy(['s1', 's2']);
   });
 
-  it('refuses balancers', async () => {
+  it('rejects balancers', async () => {
     expect(await cluster.run('drain', 'ha')).toMatchObject({ code: 2 });
   });
 });
@@ -249,12 +249,12 @@ describe('why', () => {
 });
 
 describe('deploy', () => {
-  /** An app that answers as the demo app does, with a fault. */
+  /** An app that responds as the demo app does, with a fault. */
   const app = (listen: string, more = '') =>
     `ENV ROLLCALL_COMMAND="node -e \\"require('http').createServer((_, r) => r.end(JSON.stringify({ host: 'bad' })))` +
     `.listen(${listen}); process.on('SIGTERM', process.exit); ${more}\\""`;
 
-  /** Exits when only its own version answers at the balancer. */
+  /** Exits when only its own version responds at the balancer. */
   const ENDS_ALONE =
     "let n = 0; setInterval(() => require('http').get('http://ha/', (r) => r.on('data', (d) => {" +
     " n = String(d).includes('bad') ? n + 1 : 0; if (n > 5) process.exit(6); })).on('error', () => 0), 40)";
@@ -353,7 +353,7 @@ describe('beside another cluster', () => {
     });
     expect(nodes.map(({ node }) => node)).toEqual(['ha', 'ha2', 'w1']);
     for (const { container } of nodes.slice(0, 2)) {
-      expect(await other.answering(String(container?.published?.http))).toEqual(['w1']);
+      expect(await other.responding(String(container?.published?.http))).toEqual(['w1']);
     }
     await cluster.expectServedBy(['s3', 's4']);
   });
@@ -361,7 +361,7 @@ describe('beside another cluster', () => {
   it('deploy of a single node loses no request at either balancer', async () => {
     const image = await imageWith(stage, 'single', 'ENV VERSION=3');
     expect(await lostDuring(other, () => other.succeed('deploy', image))).toEqual([]);
-    expect(await other.answering(other.http)).toEqual(['w2']);
+    expect(await other.responding(other.http)).toEqual(['w2']);
   });
 
   it('down removes one cluster completely and does not change the other', async () => {

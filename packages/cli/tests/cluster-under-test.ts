@@ -91,14 +91,14 @@ export class ClusterUnderTest {
   }
 
   /**
-   * The nodes that answer through a balancer. It sends enough requests for each to get several.
+   * The nodes that respond through a balancer. It sends enough requests for each to get several.
    *
    * @param host of the requests
    */
-  async answering(port = this.http, host = '127.0.0.1'): Promise<string[]> {
+  async responding(port = this.http, host = '127.0.0.1'): Promise<string[]> {
     const ask = async () => {
-      const answer = await request(`http://127.0.0.1:${port}/`, { headers: { host } });
-      return answer.status === 200 ? answer.json<{ host: string }>().host : `status ${answer.status}`;
+      const response = await request(`http://127.0.0.1:${port}/`, { headers: { host } });
+      return response.status === 200 ? response.json<{ host: string }>().host : `status ${response.status}`;
     };
     // At the same time, as each waits for 2 s while no server is up.
     return [...new Set(await Promise.all(Array.from({ length: 16 }, ask)))].sort();
@@ -109,7 +109,7 @@ export class ClusterUnderTest {
    * moment, so this waits for a missing node, but only if a balancer has recorded such a stall.
    */
   async expectServedBy(nodes: readonly string[], port?: string, host?: string): Promise<void> {
-    const seen = await this.answering(port, host);
+    const seen = await this.responding(port, host);
     expect(nodes).toEqual(expect.arrayContaining(seen));
     for (const node of nodes.filter((each) => !seen.includes(each))) {
       await until(
@@ -120,7 +120,7 @@ export class ClusterUnderTest {
           limitMs: 60_000,
         },
       );
-      await until(`${node} to return`, async () => (await this.answering(port, host)).includes(node));
+      await until(`${node} to return`, async () => (await this.responding(port, host)).includes(node));
     }
   }
 
@@ -137,8 +137,8 @@ export class ClusterUnderTest {
  * Sends requests through the balancer, on new connections, during an action.
  *
  * @param hosts of the requests
- * @param ports of the balancers: a request that one does not answer is sent to the next
- * @returns the outcomes of requests that were not answered with 200
+ * @param ports of the balancers: a request that one does not respond to is sent to the next
+ * @returns the outcomes of requests that did not receive status 200
  */
 export async function lostDuring(
   { http }: ClusterUnderTest,
@@ -157,8 +157,8 @@ export async function lostDuring(
   };
   const send = async (host: string) => {
     while (!isOver) {
-      const answer = await ask(host, ports);
-      if (answer !== 'status 200') lost.push(`${host}: ${answer}`);
+      const response = await ask(host, ports);
+      if (response !== 'status 200') lost.push(`${host}: ${response}`);
       await sleep(PAUSE_MS);
     }
   };

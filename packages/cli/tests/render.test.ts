@@ -43,7 +43,7 @@ it('prints the given HTTP and TCP services', async () => {
   expect(text).not.toContain('172.18.0.');
 });
 
-it.each(['db', 'db=0', 'db=70000', 'a b=80'])('refuses the TCP service %j', async (tcp) => {
+it.each(['db', 'db=0', 'db=70000', 'a b=80'])('rejects the TCP service %j', async (tcp) => {
   const { code, stderr } = await run('render', '--tcp', tcp);
   expect(code).toBe(2);
   expect(stderr).toMatch(/it must be (SERVICE=PORT|NAME=VALUE)/);
@@ -96,7 +96,7 @@ it.each([
   ['a b=10.0.0.7:80'],
   ['a b/s1=10.0.0.7:80'],
   ['/s1=10.0.0.7:80'],
-])('refuses the node %j', async (node) => {
+])('rejects the node %j', async (node) => {
   const { code, stderr } = await run('render', '--node', node);
   expect(code).toBe(2);
   expect(stderr).toContain('it must be NAME=');

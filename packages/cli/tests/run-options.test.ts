@@ -4,7 +4,7 @@ import { request, Stage, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { ClusterUnderTest, imageWith } from './cluster-under-test.ts';
 
-/** Answers with what its container has, and logs the path of each request. */
+/** Responds with what its container has, and logs the path of each request. */
 const SERVER = `
 const { readFileSync, writeFileSync } = require('node:fs');
 writeFileSync(process.env.HOME + '/mine', '');
@@ -51,8 +51,8 @@ afterAll(async () => {
 });
 
 /** On a busy machine, a node may miss a check. */
-const answer = (path = '/') =>
-  until('an answer', async () => {
+const responseBody = (path = '/') =>
+  until('a response', async () => {
     const reply = await request(`http://127.0.0.1:${cluster.http}${path}`);
     return reply.status === 200 && reply.json<Record<string, unknown>>();
   });
@@ -74,7 +74,7 @@ const options = () => [
   ...['--network', networks.given, '-l', 'team=shop', '--secret', `id=key,src=${join(directory, 'key')}`],
 ];
 
-it('a network that does not exist is refused before anything is changed', async () => {
+it('a network that does not exist is rejected before anything is changed', async () => {
   const ports = ['--http', cluster.http, '--stats', cluster.stats];
   const { code, stderr } = await cluster.run('up', ...ports, '--network', `${stage.id}-absent`);
   expect({ code, stderr }).toMatchObject({ code: 1, stderr: expect.stringContaining('[NETWORK_ABSENT]') });
@@ -83,7 +83,7 @@ it('a network that does not exist is refused before anything is changed', async 
 
 it('an app is run as the options of docker run say, and finds its port, a home and its secret', async () => {
   await cluster.up('--nodes', '1', ...options());
-  expect(await answer()).toEqual({ A: '1', B: '2', PORT: '3000', secret: SECRET.toString('latin1') });
+  expect(await responseBody()).toEqual({ A: '1', B: '2', PORT: '3000', secret: SECRET.toString('latin1') });
   expect(await inspect('s1')).toEqual({
     Memory: 512 * 1024 ** 2,
     NanoCpus: 1e9,
@@ -101,7 +101,7 @@ it('scale and deploy keep all of it, and the networks that were connected by han
   expect(await inspect('s2')).toEqual(expected);
   await cluster.succeed('deploy', await imageWith(stage, 'next', 'ENV VERSION=2'), '--at-a-time', '2');
   expect([await inspect('s3'), await inspect('s4')]).toEqual([expected, expected]);
-  expect(await answer()).toMatchObject({ A: '1', VERSION: '2', secret: SECRET.toString('latin1') });
+  expect(await responseBody()).toMatchObject({ A: '1', VERSION: '2', secret: SECRET.toString('latin1') });
 });
 
 it('the same options change nothing, and what is taken off is gone', async () => {
@@ -112,11 +112,11 @@ it('the same options change nothing, and what is taken off is gone', async () =>
   );
   expect(await inspect('s1')).toMatchObject({ Memory: 0, NanoCpus: 0, team: undefined });
   expect((await inspect('s1')).networks).toEqual([cluster.name, networks.byHand].sort());
-  expect(await answer()).not.toHaveProperty('A');
+  expect(await responseBody()).not.toHaveProperty('A');
 });
 
 it("logs --app has the app's lines alone, as it wrote them", async () => {
-  await answer('/hello');
+  await responseBody('/hello');
   const written = '{"url":"/hello","odd":"serf: €"}\n';
   await until('the line', () => cluster.succeed('logs', '--app'), {
     // A balancer may send a request again.

@@ -3,10 +3,10 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { Overview } from '../src/cluster/overview/overview.ts';
 import { ClusterUnderTest, imageWith, lostDuring } from './cluster-under-test.ts';
 
-/** A web server without any part of Rollcall that answers with its host name, as the demo app does. */
+/** A web server without any part of Rollcall that responds with its host name, as the demo app does. */
 const APP = `
-  const answer = JSON.stringify({ host: require('node:os').hostname() });
-  require('node:http').createServer((_, response) => response.end(answer)).listen(8000);
+  const body = JSON.stringify({ host: require('node:os').hostname() });
+  require('node:http').createServer((_, response) => response.end(body)).listen(8000);
   process.on('SIGTERM', () => process.exit());`;
 
 /** The tests build on each other: each starts from the state that the previous one left. */
@@ -25,7 +25,7 @@ afterAll(async () => {
   await stage?.close();
 });
 
-const at = (host: string) => cluster.answering(cluster.http, host);
+const at = (host: string) => cluster.responding(cluster.http, host);
 
 /** `ps` reads the balancers' statuses, which may be a little old. */
 async function untilSeen(what: string, accept: (overview: Overview) => boolean): Promise<Overview> {
@@ -41,7 +41,7 @@ it('a TCP service has its own port, which is published with the first balancer',
   expect(await request(`http://127.0.0.2:${cluster.stats}/`)).toMatchObject({ status: 200 });
   expect(output).toContain(`tcp:${cluster.tcp} at 127.0.0.1:${cluster.tcp}`);
   expect(Object.keys(await cluster.containers())).toEqual(['ha', 'raw1']);
-  expect(await cluster.answering(cluster.tcp)).toEqual(['raw1']);
+  expect(await cluster.responding(cluster.tcp)).toEqual(['raw1']);
 });
 
 it('each service is reached by its host', async () => {
@@ -127,7 +127,7 @@ it('an unmodified container is added with a service and a route', async () => {
   });
 });
 
-it('a route that another service has is refused with the reason, and the older service keeps it', async () => {
+it('a route that another service has is rejected with the reason, and the older service keeps it', async () => {
   const { code, stderr } = await cluster.run(
     ...['up', '--service', 'rival', '--route', 'shop.example', '--nodes', '1', '--ready-limit', '600'],
   );
@@ -187,9 +187,9 @@ it('down --service removes one service completely and does not change the others
   });
 });
 
-it('settings, maintenance and why an address is answered as it is', async () => {
-  const untilAnswered = (status: string) =>
-    until(status, () => at('new.example'), { accept: (answers) => answers.join() === status });
+it('settings, maintenance and why an address gets its response', async () => {
+  const untilStatus = (status: string) =>
+    until(status, () => at('new.example'), { accept: (responses) => responses.join() === status });
   const why = () => cluster.succeed('why', 'http://new.example/a/');
   expect(await why()).toContain('redirected to http://new.example/a: 308');
   await cluster.succeed(
@@ -201,19 +201,19 @@ it('settings, maintenance and why an address is answered as it is', async () => 
     '--set',
     'basic-auth=anna:secret',
   );
-  await untilAnswered('status 401');
+  await untilStatus('status 401');
   const report = await until('the new settings', why, { accept: (text) => text.includes('rejected: 401') });
   expect(report).toContain('Service:   api2 (route new.example)\n');
   expect(report).toContain('requests without a valid user name and password are rejected: 401');
   expect(report).toContain('bodies larger than 1');
   expect(report).not.toContain('redirected');
   await cluster.succeed('maintenance', 'api2');
-  await untilAnswered('status 503');
+  await untilStatus('status 503');
   await until('ps to show the maintenance', () => cluster.succeed('ps'), {
     accept: (text) => /^SERVICE api2 .* in maintenance$/m.test(text),
   });
   await cluster.succeed('maintenance', 'api2', '--undo');
-  await untilAnswered('status 401');
+  await untilStatus('status 401');
   expect(await cluster.run('up', '--service', 'api2', '--set', 'max-bodi=1')).toMatchObject({
     code: 2,
     stderr: expect.stringContaining('--set max-bodi is not a known setting; the settings are '),

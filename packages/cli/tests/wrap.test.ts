@@ -33,10 +33,10 @@ async function images(name: string, ...lines: string[]) {
   return { plain, node };
 }
 
-/** Resolves when the app answers. */
+/** Resolves when the app responds. */
 async function start(image: string, options: Partial<ContainerOptions> = {}): Promise<TestContainer> {
   const container = await stage.run({ image, env: AMPLE_TIME, ports: [8080], ...options });
-  await until('the app to answer', async () => {
+  await until('the app to respond', async () => {
     return (await request(`http://127.0.0.1:${container.port(8080)}/`)).text() === 'hello\n';
   });
   return container;
@@ -100,9 +100,9 @@ describe('`rollcall wrap`', () => {
 
   it('makes an image that runs with a read-only root, as a user of its own', async () => {
     const { node } = await images('read-only', 'USER 1234');
-    const refused = await stage.run({ image: node, readOnly: true });
-    expect(await refused.waitForExit()).toBe(73);
-    const places = [...(await refused.logs()).matchAll(/--tmpfs (\S+)/g)].map(([, place]) => [place, '']);
+    const rejected = await stage.run({ image: node, readOnly: true });
+    expect(await rejected.waitForExit()).toBe(73);
+    const places = [...(await rejected.logs()).matchAll(/--tmpfs (\S+)/g)].map(([, place]) => [place, '']);
     const container = await startNode(node, { readOnly: true, tmpfs: Object.fromEntries(places) });
     expect(await container.stop(), await container.logs()).toBe(0);
   });

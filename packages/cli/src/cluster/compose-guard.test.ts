@@ -13,12 +13,12 @@ const node = engineContainer('shop-web-1', { labels, imageId: 'node' });
 const database = engineContainer('shop-db-1', { labels, imageId: 'database' });
 const engine = { hasRuntime: async (id: string) => id === 'node' } as Partial<Engine> as Engine;
 
-const refuse = (all: readonly EngineContainer[], name = 'shop', containers = [] as never[]) =>
+const guard = (all: readonly EngineContainer[], name = 'shop', containers = [] as never[]) =>
   rejectComposeCluster({ name, engine, containers, all });
 
 describe('a cluster that Docker Compose has made', () => {
   it('is rejected, with its directory and project', async () => {
-    await expect(refuse([database, node])).rejects.toMatchObject({
+    await expect(guard([database, node])).rejects.toMatchObject({
       code: 'MADE_BY_COMPOSE',
       advice: expect.arrayContaining([
         'Use Compose in /srv/shop:',
@@ -28,10 +28,10 @@ describe('a cluster that Docker Compose has made', () => {
   });
 
   it.each([
-    ['a project without nodes', refuse([database])],
-    ['a project of another name', refuse([node], 'blue')],
-    ['a cluster with containers of its own', refuse([node], 'shop', [foundContainer('s1')] as never[])],
-  ])('does not include %s', async (_, refused) => {
-    await expect(refused).resolves.toBeUndefined();
+    ['a project without nodes', guard([database])],
+    ['a project of another name', guard([node], 'blue')],
+    ['a cluster with containers of its own', guard([node], 'shop', [foundContainer('s1')] as never[])],
+  ])('does not include %s', async (_, guarded) => {
+    await expect(guarded).resolves.toBeUndefined();
   });
 });

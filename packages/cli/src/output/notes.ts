@@ -17,7 +17,7 @@ export function routeNotes(
   { refusedRoutes, refusedSettings, unpublished, lacksHttpsHost, swarm }: Overview,
   paint: Paint,
 ): string[] {
-  const refused = refusedRoutes.map(
+  const rejected = refusedRoutes.map(
     ({ by, service, route, reason }) => `${route} for ${service} (at ${by}): it ${reason}`,
   );
   const closed = unpublished.map(({ balancer, service, port }) => {
@@ -28,7 +28,7 @@ export function routeNotes(
     return `${port} for ${service} (at ${balancer}): ${problem}; ${command} publishes it and recreates the balancers`;
   });
   return [
-    list('Rejected routes', [...refused.slice(0, ROWS_MAX), ...omittedRows(refused)], paint),
+    list('Rejected routes', [...rejected.slice(0, ROWS_MAX), ...omittedRows(rejected)], paint),
     list('Rejected settings', refusedSettings, paint),
     list('Unpublished ports', closed, paint),
     list('No automatic certificate', lacksHttpsHost ? NO_HTTPS_HOST : [], paint),

@@ -70,7 +70,7 @@ describe('the overview', () => {
     ]);
   });
 
-  it('names refused members and problems', () => {
+  it('names rejected members and problems', () => {
     expect(overview.refused).toEqual([{ by: 'ha', name: 'bad%20name', reason: 'its name is not allowed' }]);
     expect(overview.problems).toEqual([
       { node: 'ha', problem: 'my.cfg.hbs:2:3: unknown variable' },
@@ -128,7 +128,7 @@ describe('with several services', () => {
     statuses: new Map([['id-ha', status('ha', { role: 'balancer', roleStatus })]]),
   });
 
-  it('has the routes of each, and the refused ones', () => {
+  it('has the routes of each, and the rejected ones', () => {
     expect(overview.nodes.map(({ service }) => service)).toEqual([null, 'db', 'web', 'shop']);
     expect(overview.services).toEqual([
       { service: 'db', routes: { ha: ['tcp:5432', 'tcp:6000'] } },

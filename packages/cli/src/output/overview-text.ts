@@ -33,7 +33,7 @@ export function overviewText(overview: Overview, now: Date, paint: Paint, engine
         return `${title}\n${own.length > 0 ? nodesTable(own, titles, now, paint) : ''}`;
       });
   const others = isPlain(overview) ? [] : nodes.filter(({ service }) => service === null);
-  const refusals = refused.map(({ by, name, reason }) => `${name} (at ${by}): ${reason}`);
+  const rejections = refused.map(({ by, name, reason }) => `${name} (at ${by}): ${reason}`);
   const problemLines = [
     ...(overview.swarm ?? []).flatMap((host) => host.problems.map((problem) => `${host.name}: ${problem}`)),
     ...problems.map(({ node, container, problem }) => `${container ?? titles.get(node) ?? node}: ${problem}`),
@@ -49,7 +49,7 @@ export function overviewText(overview: Overview, now: Date, paint: Paint, engine
     certificatesTable(overview.hosts, now),
     trustNote(overview, paint),
     ...routeNotes(overview, paint),
-    list('Rejected members', refusals, paint),
+    list('Rejected members', rejections, paint),
     list('Problems', problemLines, paint),
   ];
   return parts.filter((part) => part !== '').join('\n');

@@ -18,9 +18,9 @@ import {
 import type { SwarmHostLine } from '../swarm/host-lines.ts';
 import { type HostLine, hostLines, lacksHttpsHost } from './hosts.ts';
 import {
-  type RefusedRoute,
-  refusedRoutes,
-  refusedSettings,
+  type RejectedRoute,
+  rejectedRoutes,
+  rejectedSettings,
   type ServiceLine,
   serviceLines,
   type UnpublishedPort,
@@ -39,7 +39,7 @@ export interface Overview {
   readonly hosts: readonly HostLine[];
   /** HTTPS is enabled, but there is no host name to get a certificate for. */
   readonly lacksHttpsHost?: true;
-  readonly refusedRoutes: readonly RefusedRoute[];
+  readonly refusedRoutes: readonly RejectedRoute[];
   /** The rejected service settings, with the reasons. */
   readonly refusedSettings: readonly string[];
   readonly unpublished: readonly UnpublishedPort[];
@@ -144,10 +144,10 @@ export function buildOverview(cluster: string, observed: Observations): Overview
     services: serviceLines(containers, views),
     hosts: hostLines(views),
     ...(lacksHttpsHost(balancers, views) && { lacksHttpsHost: true as const }),
-    refusedRoutes: refusedRoutes(views),
-    refusedSettings: refusedSettings(views),
+    refusedRoutes: rejectedRoutes(views),
+    refusedSettings: rejectedSettings(views),
     unpublished: unpublishedPorts(containers, views),
-    refused: [...views].flatMap(([by, view]) => view?.refused.map((refused) => ({ by, ...refused })) ?? []),
+    refused: [...views].flatMap(([by, view]) => view?.refused.map((member) => ({ by, ...member })) ?? []),
     problems: containers.flatMap(({ id, node, name }) => {
       const view = balancerView(statuses.get(id));
       const known = [problems.get(id), view?.templateProblem, view?.https?.problem];

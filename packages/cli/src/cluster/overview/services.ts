@@ -12,7 +12,7 @@ export interface ServiceLine {
 }
 
 /** A route that a balancer rejected. */
-export interface RefusedRoute {
+export interface RejectedRoute {
   /** The balancer. */
   readonly by: string;
   readonly service: string;
@@ -54,17 +54,21 @@ export function serviceLines(containers: readonly FoundContainer[], views: Balan
 }
 
 /** Returns one sentence for each rejected setting, without duplicates across balancers. */
-export function refusedSettings(views: BalancerViews): string[] {
+export function rejectedSettings(views: BalancerViews): string[] {
   const services = [...views.values()].flatMap((view) => view?.services ?? []);
-  const lines = services.flatMap(({ service, refusedSettings: refused = [] }) =>
-    refused.map(({ setting, reason }) => `${service}: ${setting} ${reason}`),
+  const lines = services.flatMap(({ service, refusedSettings: rejected = [] }) =>
+    rejected.map(({ setting, reason }) => `${service}: ${setting} ${reason}`),
   );
   return [...new Set(lines)];
 }
 
-export function refusedRoutes(views: BalancerViews): RefusedRoute[] {
+export function rejectedRoutes(views: BalancerViews): RejectedRoute[] {
   return [...views].flatMap(([by, view]) =>
-    (view?.refusedClaims ?? []).map(({ heldBy, ...refused }) => ({ by, ...refused, heldBy: heldBy ?? null })),
+    (view?.refusedClaims ?? []).map(({ heldBy, ...rejected }) => ({
+      by,
+      ...rejected,
+      heldBy: heldBy ?? null,
+    })),
   );
 }
 

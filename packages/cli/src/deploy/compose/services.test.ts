@@ -41,15 +41,15 @@ it('takes a service with free ports, and one whose name is not fixed', () => {
 });
 
 describe('what does not run', () => {
-  it.each(['old', 'db'])('is refused: %s', (service) => {
+  it.each(['old', 'db'])('is rejected: %s', (service) => {
     expect(() => choose([service])).toThrow(`the service "${service}" has no running node`);
   });
 
-  it('is refused: all nodes', () => {
+  it('is rejected: all nodes', () => {
     expect(() => choose([], {}, [stopped])).toThrow('the project "shop" has no running nodes');
   });
 
-  it('is refused: the balancer', () => {
+  it('is rejected: the balancer', () => {
     expect(() => choose([], {}, [web])).toThrow('the project "shop" has no running balancer');
   });
 });

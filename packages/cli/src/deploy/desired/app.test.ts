@@ -29,7 +29,7 @@ describe('a container to be added', () => {
       engineContainer('shop', { labels: { 'rollcall.cluster': 'blue' } }),
       'a node of the cluster "blue"',
     ],
-  ])('is refused when it %s', (_, there, message) => {
+  ])('is rejected when it %s', (_, there, message) => {
     expect(() => findApp('shop', [there])).toThrow(expect.objectContaining({ code: 'APP_UNFIT' }));
     expect(() => findApp('shop', [there])).toThrow(message);
   });
@@ -38,7 +38,7 @@ describe('a container to be added', () => {
     ['shares a network', 'container:abc', 'shares the network of another'],
     ["has the machine's network", 'host', '--network host'],
     ['has no network', 'none', '--network none'],
-  ])('is refused when it %s', (_, mode, message) => {
+  ])('is rejected when it %s', (_, mode, message) => {
     expect(() => requireOwnNetwork(engineContainer('shop'), mode)).toThrow(
       expect.objectContaining({ code: 'APP_UNFIT', message: expect.stringContaining(message) }),
     );

@@ -43,9 +43,9 @@ export function complete(text: string, { name, host, https, nodes, services }: A
     for (const key of keys) draft.disable(['services', service, key]);
   }
   const heir = services.find((service) => changed.some((node) => node === extendedService(draft, service)));
-  if (heir !== undefined) throw refusal(`${heir} would inherit ${EXTENSION} through \`extends\``, draft);
+  if (heir !== undefined) throw rejection(`${heir} would inherit ${EXTENSION} through \`extends\``, draft);
   if (!draft.isAsIntended())
-    throw refusal('its anchors or its layout would make other keys change too', draft);
+    throw rejection('its anchors or its layout would make other keys change too', draft);
   return draft;
 }
 
@@ -76,7 +76,7 @@ function extendedService(draft: Draft, service: string): unknown {
   return draft.get([...path, 'file']) ? undefined : (draft.get([...path, 'service']) ?? draft.get(path));
 }
 
-function refusal(reason: string, { changes }: Draft): CliError {
+function rejection(reason: string, { changes }: Draft): CliError {
   return new CliError('FILE_UNFIT', `the Compose file was not changed, because ${reason}`, {
     advice: [
       'Make these changes manually. Keep them out of what other services inherit:',

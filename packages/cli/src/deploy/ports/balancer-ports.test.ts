@@ -69,7 +69,7 @@ describe('the ports of balancers', () => {
     expect(places[1]).toEqual({ ...had, tcp: { 5432: 5433, 6000: 7000 } });
   });
 
-  it('of routes are refused when they are taken, or the same as for the web', async () => {
+  it('of routes are rejected when they are taken, or the same as for the web', async () => {
     await expect(choosePorts(1, withRoutes, [], taken(6000))).rejects.toMatchObject({
       code: 'PORT_TAKEN',
       message: 'port 6000 on 127.0.0.1 is in use by the container other',
@@ -80,7 +80,7 @@ describe('the ports of balancers', () => {
     });
   });
 
-  it('are refused when a given one is taken', async () => {
+  it('are rejected when a given one is taken', async () => {
     await expect(choosePorts(1, first, [], taken(1936))).rejects.toMatchObject({
       code: 'PORT_TAKEN',
       message: 'port 1936 on 127.0.0.1 is in use by the container other',

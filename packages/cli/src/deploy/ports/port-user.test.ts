@@ -34,9 +34,9 @@ it('a port is free for the cluster while its own balancer starts', async () => {
 
 it('a port that a balancer has just released is waited for', async () => {
   const { server, user } = await heldFor('exited');
-  const answer = user('blue');
+  const found = user('blue');
   setTimeout(() => server.close(), 150);
-  expect(await answer).toBeUndefined();
+  expect(await found).toBeUndefined();
 });
 
 it('a port of a stopped balancer may be taken by another program', async () => {

@@ -61,7 +61,7 @@ export class HealthWatch {
       return [];
     }
     const why = `its health check fails: ${verbatim(problem)}`;
-    if (!isUnhealthy) return [{ node, why, isRefused: false, isUnreachable: false }];
+    if (!isUnhealthy) return [{ node, why, isRejected: false, isUnreachable: false }];
     const advice = [`${displayName(container)}: ${why}`, ...(await logExcerpt(container, this.#engine))];
     throw new CliError('NOT_READY', `Docker has marked ${displayName(container)} unhealthy`, { advice });
   }

@@ -70,7 +70,7 @@ describe('a web node', () => {
       'at ha: the app is not ready: 404',
     ],
     [
-      'it is refused',
+      'it is rejected',
       status('s1'),
       [balancer('ha', [], [{ name: 's1', reason: 'no port' }])],
       'at ha: rejected: no port',
@@ -117,24 +117,24 @@ describe('a web node', () => {
   });
 });
 
-describe('a node is refused', () => {
-  const isRefused = (...balancers: ReadStatus[]) => {
+describe('a node is rejected', () => {
+  const isRejected = (...balancers: ReadStatus[]) => {
     const own = new Map([['s1', status('s1')]]);
     const seen = new Map(balancers.map((each) => [each.node, each]));
-    return notReady([{ node: 's1', service: 'web' }], seen, own)[0]?.isRefused;
+    return notReady([{ node: 's1', service: 'web' }], seen, own)[0]?.isRejected;
   };
 
   it('when a balancer gives all of its routes to other services', () => {
-    const refusing = balancer('ha2', [s1], [], { ...none, refusedClaims: [conflict] });
-    expect(isRefused(balancer('ha', [s1]), refusing)).toBe(true);
+    const rejecting = balancer('ha2', [s1], [], { ...none, refusedClaims: [conflict] });
+    expect(isRejected(balancer('ha', [s1]), rejecting)).toBe(true);
   });
 
   it('but ready with some of them', () => {
-    expect(isRefused(balancer('ha', [s1], [], { ...granted, refusedClaims: [conflict] }))).toBeUndefined();
+    expect(isRejected(balancer('ha', [s1], [], { ...granted, refusedClaims: [conflict] }))).toBeUndefined();
   });
 
   it('but not while it is only unknown', () => {
-    expect(isRefused(balancer('ha', []))).toBe(false);
+    expect(isRejected(balancer('ha', []))).toBe(false);
   });
 });
 

@@ -14,7 +14,7 @@ export interface NotReady {
   /** The reason, printed after the node's name. */
   readonly why: string;
   /** A balancer rejected all routes of the service, usually because other services hold them. */
-  readonly isRefused: boolean;
+  readonly isRejected: boolean;
   /** It reports no problem, but a balancer's check does not reach it. */
   readonly isUnreachable: boolean;
 }
@@ -46,7 +46,7 @@ export function notReady(
       {
         node,
         why: reasons.map(({ why }) => why).join('; '),
-        isRefused: reasons.some(({ isRefused }) => isRefused),
+        isRejected: reasons.some(({ isRejected }) => isRejected),
         isUnreachable: reasons.some(({ isUnreachable }) => isUnreachable),
       },
     ];
@@ -89,13 +89,13 @@ function whyNotAt(
   if (!view) return because('that balancer is starting');
   const lacksRoutes =
     needsRoute && view.services.find((each) => each.service === service)?.routes.length === 0;
-  const refusals = refusedRoutes(service, view);
-  if (lacksRoutes && refusals !== '') return { ...because(refusals), isRefused: true };
+  const rejections = rejectedRoutes(service, view);
+  if (lacksRoutes && rejections !== '') return { ...because(rejections), isRejected: true };
   // The server belongs to an earlier instance of the node.
   const server = view.servers.find((each) => each.node === node && each.boot === own.boot);
   if (server?.state === 'ready' && server.up && !lacksRoutes) return undefined;
-  const refused = view.refused.find(({ name }) => name === node);
-  if (refused) return because(`rejected: ${refused.reason}`);
+  const rejected = view.refused.find(({ name }) => name === node);
+  if (rejected) return because(`rejected: ${rejected.reason}`);
   const problem = own.problem ?? balancer?.problem;
   if (problem !== undefined) return because(problem);
   if (!server) return because('not discovered yet');
@@ -104,9 +104,9 @@ function whyNotAt(
   return { ...because("HAProxy's health check cannot reach it"), isUnreachable: true };
 }
 
-const because = (why: string): Reason => ({ why, isRefused: false, isUnreachable: false });
+const because = (why: string): Reason => ({ why, isRejected: false, isUnreachable: false });
 
-function refusedRoutes(service: string, view: BalancerView): string {
-  const refused = view.refusedClaims.filter((each) => each.service === service);
-  return abbreviate(refused.map(({ route, reason }) => `the route ${route} ${reason}`));
+function rejectedRoutes(service: string, view: BalancerView): string {
+  const rejected = view.refusedClaims.filter((each) => each.service === service);
+  return abbreviate(rejected.map(({ route, reason }) => `the route ${route} ${reason}`));
 }

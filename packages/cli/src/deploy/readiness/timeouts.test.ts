@@ -3,7 +3,7 @@ import type { NotReady } from './not-ready.ts';
 import { WaitTimeouts } from './timeouts.ts';
 
 const missing = (more: Partial<NotReady> = {}): NotReady[] => [
-  { node: 's1', why: 'at ha: not discovered yet', isRefused: false, isUnreachable: false, ...more },
+  { node: 's1', why: 'at ha: not discovered yet', isRejected: false, isUnreachable: false, ...more },
 ];
 
 /** Checks every second, with a limit of 60 s. @returns after how many seconds it is exceeded, and why */
@@ -22,7 +22,7 @@ it.each<[string, Parameters<typeof exceeded>[0], string | undefined]>([
   ['becomes ready', (second) => [second < 59 ? missing() : [], []], undefined],
   [
     'gets none of its routes',
-    () => [missing({ isRefused: true }), []],
+    () => [missing({ isRejected: true }), []],
     '6 s: the routes of s1 were rejected [ROUTE_REFUSED]',
   ],
   [

@@ -37,7 +37,7 @@ export class WaitTimeouts {
   readonly #readyTimeoutMs: number;
   readonly #forMs: number;
   readonly #total: Streak;
-  readonly #refused: Streak;
+  readonly #rejected: Streak;
   readonly #unreached: Streak;
   readonly #lost: Streak;
 
@@ -49,7 +49,7 @@ export class WaitTimeouts {
     this.#readyTimeoutMs = readyTimeoutMs;
     this.#forMs = forMs;
     this.#total = new Streak(now);
-    this.#refused = new Streak(now);
+    this.#rejected = new Streak(now);
     this.#unreached = new Streak(now);
     this.#lost = new Streak(now);
     this.#total.ms(true);
@@ -61,16 +61,16 @@ export class WaitTimeouts {
    * @param lost the nodes that were ready earlier and had to stay ready
    */
   exceeded(notReady: readonly NotReady[], lost: readonly NotReady[]): Exceeded | undefined {
-    const refused = notReady.filter(({ isRefused }) => isRefused);
+    const rejected = notReady.filter(({ isRejected }) => isRejected);
     const unreached = notReady.filter(({ isUnreachable }) => isUnreachable);
-    const refusedMs = this.#refused.ms(refused.length > 0);
+    const rejectedMs = this.#rejected.ms(rejected.length > 0);
     const unreachedMs = this.#unreached.ms(unreached.length > 0);
     const lostMs = this.#lost.ms(lost.length > 0);
-    if (refusedMs >= REJECTED_TIMEOUT_MS) {
+    if (rejectedMs >= REJECTED_TIMEOUT_MS) {
       const advice =
         'Choose other routes with --route, or remove them from the other service. `rollcall ps --json` lists all routes.';
-      const message = `the routes of ${nodeList(refused)} were rejected`;
-      return { code: 'ROUTE_REFUSED', message, nodes: refused, advice: [advice] };
+      const message = `the routes of ${nodeList(rejected)} were rejected`;
+      return { code: 'ROUTE_REFUSED', message, nodes: rejected, advice: [advice] };
     }
     if (unreachedMs >= UNREACHABLE_TIMEOUT_MS) {
       const advice =

@@ -9,7 +9,7 @@ const ha = engineContainer('rollcall-ha', {
 });
 
 /** A cluster whose balancer shows the service shop until it was asked a number of times to forget it. */
-function engineOf(commands: string[], answer: Partial<ExecResult>, showsFor: number): Engine {
+function engineOf(commands: string[], result: Partial<ExecResult>, showsFor: number): Engine {
   const status = () => ({
     node: 'ha',
     boot: 'b',
@@ -30,7 +30,7 @@ function engineOf(commands: string[], answer: Partial<ExecResult>, showsFor: num
     exec: async (_id, [command = '', argument = '']) => {
       if (command.endsWith('/cat')) return { exitCode: 0, stderr: '', stdout: JSON.stringify(status()) };
       commands.push(`${command} ${argument}`);
-      return { exitCode: 0, stdout: '', stderr: '', ...answer };
+      return { exitCode: 0, stdout: '', stderr: '', ...result };
     },
   } as Partial<Engine> as Engine;
 }
@@ -59,8 +59,8 @@ it.each([126, 127])(
 it.each([
   [{ exitCode: 1, stderr: 'the disk is full\n' }, 0, 'ha did not release the routes: the disk is full'],
   [{}, 9, 'Check `rollcall logs ha`, then try again.'],
-])('names a balancer that keeps the service, and why: %j', async (answer, showsFor, advice) => {
+])('names a balancer that keeps the service, and why: %j', async (result, showsFor, advice) => {
   await expect(
-    forgetService('shop', { ...context, engine: engineOf([], answer, showsFor) }),
+    forgetService('shop', { ...context, engine: engineOf([], result, showsFor) }),
   ).rejects.toMatchObject({ code: 'SERVICE_KEPT', advice: expect.arrayContaining([advice]) });
 });

@@ -11,7 +11,7 @@ let stage: Stage;
 let cluster: ClusterUnderTest;
 
 beforeAll(async () => {
-  stage = await Stage.open('cli-refusals');
+  stage = await Stage.open('cli-rejections');
   cluster = await ClusterUnderTest.open(stage);
 });
 
@@ -25,7 +25,7 @@ afterEach(() => vi.unstubAllEnvs());
 describe('a conflict is an error of one sentence, and nothing is changed', () => {
   afterEach(async () => expect(await cluster.leftovers()).toEqual([]));
 
-  async function refused(...words: string[]): Promise<string> {
+  async function rejection(...words: string[]): Promise<string> {
     const { code, stdout, stderr } = await cluster.run('up', ...words);
     expect(code).toBe(1);
     expect(stdout).toBe('');
@@ -36,7 +36,7 @@ describe('a conflict is an error of one sentence, and nothing is changed', () =>
     const server = createServer().listen(Number(cluster.http), '127.0.0.1');
     onTestFinished(() => void server.close());
     await once(server, 'listening');
-    expect(await refused('--http', cluster.http, '--stats', cluster.stats)).toBe(
+    expect(await rejection('--http', cluster.http, '--stats', cluster.stats)).toBe(
       `rollcall: port ${cluster.http} on 127.0.0.1 is in use by another program [PORT_TAKEN]\n` +
         '  Choose another port with --http PORT.\n',
     );
@@ -45,7 +45,7 @@ describe('a conflict is an error of one sentence, and nothing is changed', () =>
   it('a port that a container uses', async () => {
     const holder = await stage.run({ image: 'rollcall/webapp', name: `${stage.id}-holder`, ports: [3000] });
     const port = String(holder.port(3000));
-    expect(await refused('--http', cluster.http, '--stats', port)).toBe(
+    expect(await rejection('--http', cluster.http, '--stats', port)).toBe(
       `rollcall: port ${port} on 127.0.0.1 is in use by the container ${stage.id}-holder [PORT_TAKEN]\n` +
         '  Choose another port with --stats PORT.\n',
     );
@@ -54,7 +54,7 @@ describe('a conflict is an error of one sentence, and nothing is changed', () =>
   it("a container's name", async () => {
     const name = `${cluster.name}-s2`;
     await stage.create({ image: 'rollcall/webapp', name });
-    expect(await refused('--http', cluster.http, '--stats', cluster.stats)).toContain(
+    expect(await rejection('--http', cluster.http, '--stats', cluster.stats)).toContain(
       `the name "${name}" is taken by a container (created) outside the cluster [NAME_TAKEN]`,
     );
   });
@@ -79,7 +79,7 @@ describe('a conflict is an error of one sentence, and nothing is changed', () =>
   );
 
   it('an image that the engine does not have', async () => {
-    expect(await refused('--image', 'rollcall/absent:7')).toContain(
+    expect(await rejection('--image', 'rollcall/absent:7')).toContain(
       'no image "rollcall/absent:7" [IMAGE_ABSENT]',
     );
   });
