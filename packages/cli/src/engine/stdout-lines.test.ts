@@ -1,3 +1,5 @@
+import { Readable } from 'node:stream';
+import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { stdoutLines } from './stdout-lines.ts';
 
@@ -25,4 +27,20 @@ it('yields each line of stdout byte for byte, also one that came in parts', asyn
   for await (const { at, bytes } of stdoutLines([Buffer.concat(log)]))
     lines.push([at, bytes.toString('latin1')]);
   expect(lines).toEqual([odd.toString('latin1'), 'a b\n', '\n', 'end'].map((text) => [AT, text]));
+});
+
+it('yields the same lines wherever the engine splits them', async () => {
+  const line = fc.array(fc.string({ minLength: 1 }), { minLength: 1, maxLength: 4 });
+  const property = fc.asyncProperty(fc.array(line), fc.nat(), async (lines, cut) => {
+    const frames = lines.flatMap((parts) =>
+      [...parts, '\n'].flatMap((part) => [frame(1, part), frame(2, 'x\n')]),
+    );
+    const log = Buffer.concat(frames);
+    const at = cut % (log.length + 1);
+    const found: string[] = [];
+    for await (const { bytes } of stdoutLines(Readable.from([log.subarray(0, at), log.subarray(at)])))
+      found.push(bytes.toString());
+    expect(found).toEqual(lines.map((parts) => `${parts.join('')}\n`));
+  });
+  await fc.assert(property);
 });

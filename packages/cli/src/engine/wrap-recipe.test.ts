@@ -1,3 +1,4 @@
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ImageConfig } from '../model/image-config.ts';
 import { commandOf, portsOf } from '../model/image-config.ts';
@@ -65,4 +66,22 @@ describe('the recipe of an image that makes nodes', () => {
     expect(health({ Healthcheck: { Test: ['NONE'] } })).toBeNull();
     expect(health({})).toBeNull();
   });
+});
+
+it('translates every spelling of a stop signal for s6', () => {
+  const signal = fc.oneof(
+    fc.constantFrom('TERM', 'QUIT', 'USR1', 'WINCH').map((name) => [name, `SIG${name}`]),
+    fc.nat(15).map((offset) => [`RTMIN+${offset}`, `${34 + offset}`]),
+    fc.nat(14).map((offset) => [`RTMAX-${offset}`, `${64 - offset}`]),
+  );
+  const property = fc.property(
+    signal,
+    fc.constantFrom('', 'SIG'),
+    fc.boolean(),
+    ([name, expected], prefix, isLower) => {
+      const StopSignal = isLower ? `${prefix}${name}`.toLowerCase() : `${prefix}${name}`;
+      expect(fileIn({ Cmd: ['x'], StopSignal }, 'scandir/app/down-signal')).toBe(`${expected}\n`);
+    },
+  );
+  fc.assert(property);
 });

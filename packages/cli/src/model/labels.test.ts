@@ -1,6 +1,7 @@
+import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { Spec } from './container.ts';
-import { clusterContainers, clusterNames, containerLabels } from './labels.ts';
+import { clusterContainers, clusterNames, containerLabels, specInLabels } from './labels.ts';
 import { engineContainer } from './test-containers.ts';
 
 const container = (labels: Record<string, string>) => engineContainer('x', { labels });
@@ -46,4 +47,17 @@ it.each([
 ])('a spec that cannot be read (%s) leaves the container in its cluster', (text) => {
   const labels = { ...containerLabels('c', { node: 's1', role: 'backend', spec }), 'rollcall.spec': text };
   expect(clusterContainers('c', [container(labels)])).toMatchObject([{ node: 's1', spec: undefined }]);
+});
+
+it('a spec survives a round trip through its label, and a truncated label is unreadable', () => {
+  const env = fc.dictionary(fc.stringMatching(/^[A-Z_]{1,8}$/), fc.string());
+  const specs = fc.record(
+    { image: fc.string(), env, routes: fc.array(fc.string()), release: fc.nat() },
+    { requiredKeys: ['image', 'env'] },
+  );
+  const property = fc.property(specs, (spec) => {
+    expect(specInLabels(containerLabels('shop', { node: 's1', role: 'backend', spec }))).toEqual(spec);
+    expect(specInLabels({ 'rollcall.spec': JSON.stringify(spec).slice(0, -1) })).toBeUndefined();
+  });
+  fc.assert(property);
 });

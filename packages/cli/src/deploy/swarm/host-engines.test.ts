@@ -1,3 +1,4 @@
+import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { engineAddress } from './host-engines.ts';
 
@@ -13,4 +14,23 @@ it.for([
 it('the file names a host in any letter case', () => {
   const hosts = { Two: 'ssh://two.example.com' };
   expect(engineAddress({ name: 'two', address: '10.0.0.2' }, { hosts }, 'ssh://one')).toBe(hosts.Two);
+});
+
+it("reaches any host with the manager's user and port", () => {
+  const ip = fc.oneof(fc.ipV4(), fc.ipV6());
+  const user = fc.stringMatching(/^([a-z][\w.-]{0,8}@)?$/);
+  const port = fc.stringMatching(/^(:[1-9]\d{0,3})?$/);
+  const bracketed = (host: string) => (host.includes(':') ? `[${host}]` : host);
+  const property = fc.property(
+    user,
+    fc.oneof(ip, fc.domain()),
+    port,
+    ip,
+    (login, manager, suffix, address) => {
+      expect(
+        engineAddress({ name: 'two', address }, {}, `ssh://${login}${bracketed(manager)}${suffix}`),
+      ).toBe(`ssh://${login}${bracketed(address)}${suffix}`);
+    },
+  );
+  fc.assert(property);
 });
