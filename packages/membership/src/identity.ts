@@ -5,6 +5,7 @@ import { type DirectQuery, parseDirectQuery } from './direct-query.ts';
 import { type Farewell, farewellAnswer, parseFarewell } from './farewell.ts';
 import { HEARTBEAT_SUBSCRIPTION, HeartbeatSender } from './heartbeat.ts';
 import { readLines } from './read-lines.ts';
+import { splitLines } from './split-lines.ts';
 import { endAfter } from './time-limit.ts';
 
 /** Identifies a node instance: one run of its container. */
@@ -17,6 +18,8 @@ export interface Identity {
 /** TCP keepalive detects peers that vanish without closing, such as a node whose network was removed. */
 const KEEP_ALIVE_MS = 1_000;
 const GREETING_BYTES_MAX = 200;
+/** Longer requests are ignored, like unknown ones. The longest valid one is a query of about 1,500 bytes. */
+const REQUEST_BYTES_MAX = 2_048;
 /** The request for the node's details. The response is a single line. */
 const DETAILS = 'details\n';
 
@@ -40,7 +43,7 @@ export class IdentityServer {
     this.#server = createServer((socket) => {
       socket.on('error', () => undefined).setKeepAlive(true, KEEP_ALIVE_MS);
       socket.write(greetingOf(identity));
-      socket.on('data', (chunk) => void this.#respond(socket, String(chunk)));
+      this.#serve(socket).catch(() => socket.destroy());
     });
     this.#server.unref();
   }
@@ -52,10 +55,20 @@ export class IdentityServer {
     return server;
   }
 
+  /** Handles one request at a time, so responses keep their order and do not accumulate for a client that is not reading. */
+  async #serve(socket: Socket): Promise<void> {
+    for await (const line of splitLines(socket, REQUEST_BYTES_MAX)) {
+      if (socket.writable) await this.#respond(socket, line);
+    }
+  }
+
   async #respond(socket: Socket, line: string): Promise<void> {
     const address = (socket.remoteAddress ?? '').replace(/^::ffff:/, '');
     if (line === HEARTBEAT_SUBSCRIPTION) this.#heartbeats.add(socket);
-    if (line === DETAILS) socket.write(`${await this.disclose(this.details, address)}\n`);
+    if (line === DETAILS) {
+      const details = await this.disclose(this.details, address);
+      await new Promise((resolve) => socket.write(`${details}\n`, resolve));
+    }
     const query = parseDirectQuery(line);
     if (query) socket.end(`${Buffer.from((await this.onQuery?.(query, address)) ?? [])}\n`);
     const farewell = parseFarewell(line);
