@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { digestOf, formatDetails, parseDetails } from './details.ts';
-import { type BackendTags, detailsOf, encodeTags, parseTags } from './tags.ts';
+import { type BackendTags, detailsOf, encodeTags, parseTags, routesOf } from './tags.ts';
 
 const backend: BackendTags = {
   role: 'backend',
@@ -24,7 +24,7 @@ describe('details', () => {
       { claims: many },
       { claims: routes('*.example.com') },
       { claims: routes('tls:db.example.com:5432') },
-      { settings: 'max-body=10MB' },
+      { claims: routes('/api'), settings: 'max-body=10MB' },
     ]) {
       const text = detailsOf({ ...backend, ...more }) ?? '';
       expect(parseDetails(text)).toEqual(more);
@@ -36,11 +36,21 @@ describe('details', () => {
     const raw = encodeTags({ ...backend, claims: [...routes('*.example.com'), ...many] });
     expect(raw['rt']).toMatch(/^0:customer-0\.example,1:customer-1\.example,/);
     expect(encodeTags({ ...backend, claims: routes('*.example.com') })['rt']).toBe('0:none.invalid');
-    expect(encodeTags({ ...backend, settings: 'sticky=off' })['rt']).toBeUndefined();
     const open = { ...backend, claims: routes('/') };
     expect(encodeTags({ ...open, settings: 'sticky=off', isUnguarded: true })['rt']).toBe('0:/');
     expect(encodeTags({ ...open, settings: 'allow-from=::1' })['rt']).toBe('0:none.invalid');
     expect(parseTags(raw)).toMatchObject({ tags: { details: raw['more'], identityPort: 7846 } });
+  });
+
+  it.each([{}, { claims: [] }])('hide the default route of a guarded service with %j', (none) => {
+    const guarded = { ...backend, ...none, settings: 'allow-from=::1' };
+    expect(encodeTags(guarded)['rt']).toBe('0:none.invalid');
+    // Balancers that fetch the details replace the placeholder with these routes.
+    expect(parseDetails(detailsOf(guarded) ?? '')).toEqual({
+      claims: routesOf({}),
+      settings: guarded.settings,
+    });
+    expect(encodeTags({ ...guarded, settings: 'sticky=off', isUnguarded: true })['rt']).toBe('0:/');
   });
 
   it('have a limit', () => {

@@ -157,7 +157,12 @@ export function detailsOf(tags: Tags): string | undefined {
   const isAllKnown = settings === undefined && claims.every(({ route }) => isKnownBefore(route));
   const { identityPort: _, ...least } = tags;
   if (isAllKnown && encodedSize(wireBackend(least, claims)) <= TAGS_LIMIT_BYTES) return undefined;
-  return formatDetails(tags);
+  return formatDetails({ ...tags, claims: explicitRoutes(tags) });
+}
+
+/** Details always name the default route, because the tags beside them may have a placeholder instead. */
+function explicitRoutes({ claims }: BackendTags): readonly ServiceRoute[] {
+  return claims?.length ? claims : routesOf({});
 }
 
 /** Checks the tags of another node. Never throws: `refused` explains what is wrong. */
@@ -196,7 +201,7 @@ function toWire(tags: Tags): Record<string, string> {
     const what = `The routes and settings of ${tags.service} take ${size} bytes, but the limit is ${DETAILS_BYTES_MAX}`;
     throw new MembershipError('TAGS_TOO_LONG', what);
   }
-  const withRoutes = (claims: readonly ServiceRoute[] | undefined) => ({
+  const withRoutes = (claims: readonly ServiceRoute[]) => ({
     ...wireBackend(tags, claims),
     more: digestOf(details),
   });
@@ -206,7 +211,7 @@ function toWire(tags: Tags): Record<string, string> {
   if (tags.claims?.some(({ route }) => route === INTERNAL_ROUTE)) return withRoutes(tags.claims);
   // A balancer that does not know settings would let everyone into a guarded service.
   const isHidden = tags.settings !== undefined && !tags.isUnguarded;
-  return withRoutes(tags.claims && routesBesideDetails(isHidden ? [] : tags.claims, fits));
+  return withRoutes(routesBesideDetails(isHidden ? [] : explicitRoutes(tags), fits));
 }
 
 function wireBackend(tags: BackendTags, claims: readonly ServiceRoute[] | undefined): Record<string, string> {
