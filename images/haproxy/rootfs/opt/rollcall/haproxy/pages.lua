@@ -14,6 +14,8 @@ local TEXTS = {
   ['504'] = { 'Gateway timeout', 'The service took too long to respond.' },
   maintenance = { 'Maintenance', 'This service is down for maintenance and will be back shortly.' },
 }
+-- The 503 page for a request without a route. The URL may be wrong, or its service may not have started yet.
+local NO_ROUTE = { 'Service unavailable', 'No service is available at this address. Check the URL, or try again later.' }
 
 local function read_file(name)
   local file = io.open(config.pages_directory .. name .. '.html')
@@ -38,7 +40,7 @@ function pages.html(name, backend)
   -- A service name contains no slash and starts with a letter or digit, so it cannot leave the directory.
   local custom = service ~= '' and read_custom(service .. '/' .. name) or read_custom(name)
   if custom then return custom end
-  local title, text = table.unpack(TEXTS[name] or TEXTS['503'])
+  local title, text = table.unpack(name == '503' and service == '' and NO_ROUTE or TEXTS[name] or TEXTS['503'])
   return '<!doctype html><html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width">'
     .. '<meta name="color-scheme" content="light dark"><title>' .. title .. '</title>'
     .. '<body style="font:1.1rem/1.5 system-ui,sans-serif;max-width:32rem;margin:20vh auto;padding:0 1rem">'
