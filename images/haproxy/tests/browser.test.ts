@@ -117,6 +117,12 @@ describe('the dashboard of a large cluster', () => {
     expect(nodes).toHaveLength(10);
     expect(nodes[0]).toMatch(/^shop-broken\|down\|/);
     expect(rowsIn(dom, 'certificates')).toEqual(['shop-1234.example.com|Example CA|60 days']);
+
+    const pasted = await domOf(
+      `${url}?filter=${encodeURIComponent('https://Shop-12.example.com:8443/api/x?y')}`,
+    );
+    expect(rowsIn(pasted, 'services')).toEqual([expect.stringMatching(/^shop\|.*\|shop-12\.example\.com\|/)]);
+    expect(rowsIn(pasted, 'certificates')).toEqual(['shop-12.example.com|Example CA|60 days']);
   });
 });
 

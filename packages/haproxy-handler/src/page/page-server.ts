@@ -21,6 +21,7 @@ const FILES: Readonly<Record<string, string>> = {
   '/rollcall/page.js': 'page.js',
   '/rollcall/services.js': 'services.js',
   '/rollcall/elements.js': 'elements.js',
+  '/rollcall/filter.js': 'filter.js',
   '/rollcall/view.js': 'view.js',
   '/rollcall/page.css': 'page.css',
 };

@@ -1,8 +1,9 @@
 /** Polls the balancer's state and renders the dashboard. */
 
 import { counted, list, note, row, shortened, table } from './elements.js';
+import { matches, matchesHost } from './filter.js';
 import { servicesTable } from './services.js';
-import { filter, matches, onChange, setFilter } from './view.js';
+import { filter, onChange, setFilter } from './view.js';
 
 const POLL_INTERVAL_MS = 2000;
 const HOUR_MS = 3_600_000;
@@ -74,7 +75,7 @@ function render(state) {
   renderSection(
     'certificates',
     hosts,
-    hosts.filter(({ host }) => matches(host)),
+    hosts.filter(({ host }) => matchesHost(host)),
     certificatesTable,
   );
 

@@ -12,7 +12,8 @@ import {
   table,
   toggleButton,
 } from './elements.js';
-import { filter, isOpen, matches } from './view.js';
+import { matches, matchingRoutes } from './filter.js';
+import { filter, isOpen } from './view.js';
 
 const STEP_SECONDS = 10;
 const SERVICE_COLUMNS = [
@@ -115,10 +116,10 @@ function details({ service, settings = [], nodes }, routes, stories) {
   );
 }
 
-function serviceRows(service, { requests, stories }) {
+function serviceRows(service, { requests, stories }, isMatchingRoute) {
   const { service: name, status, nodes } = service;
   const key = `service:${name}`;
-  const routes = narrowed(service.routes, matches);
+  const routes = narrowed(service.routes, isMatchingRoute);
   const summary = row(
     toggleButton(key, name),
     badge(status),
@@ -134,6 +135,8 @@ function serviceRows(service, { requests, stories }) {
 
 /** Renders the services that match the filter by their name, one of their routes or one of their nodes. */
 export function servicesTable(state) {
+  const found = matchingRoutes(state.services.flatMap(({ routes }) => routes));
+  const isMatchingRoute = (route) => found.has(route);
   const services = state.services
     .map((service) => {
       const nodes = state.servers
@@ -142,11 +145,12 @@ export function servicesTable(state) {
       return { ...service, nodes, status: serviceStatus(service, nodes) };
     })
     .filter(
-      ({ service, routes, nodes }) => matches(service) || routes.some(matches) || nodes.some(isMatchingNode),
+      ({ service, routes, nodes }) =>
+        matches(service) || routes.some(isMatchingRoute) || nodes.some(isMatchingNode),
     );
   if (services.length === 0) return note(filter() ? 'No service matches the filter.' : 'No services yet.');
   return table(
     SERVICE_COLUMNS,
-    services.toSorted(byLevel).flatMap((service) => serviceRows(service, state)),
+    services.toSorted(byLevel).flatMap((service) => serviceRows(service, state, isMatchingRoute)),
   );
 }

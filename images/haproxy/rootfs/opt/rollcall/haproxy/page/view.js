@@ -18,9 +18,6 @@ export function setFilter(text) {
   save();
 }
 
-/** Whether the text contains the filter, ignoring case. */
-export const matches = (text) => text.toLowerCase().includes(filter().trim().toLowerCase());
-
 export const isOpen = (key) => params.has('open', key);
 
 export function toggle(key) {
