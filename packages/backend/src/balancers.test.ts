@@ -65,7 +65,7 @@ async function askAll(question: 'drain' | 'idle', replies: Record<string, Reply>
     timeoutMs: 1_000,
     signal: new AbortController().signal,
     onAnswer: (node, answer) => replied.push([node, answer]),
-    onRefusal: (node, reason) => replied.push([node, reason]),
+    onRejection: (node, reason) => replied.push([node, reason]),
   });
   return { asked, replied };
 }

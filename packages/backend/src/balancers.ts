@@ -31,7 +31,7 @@ export function liveBalancers(
 
 /** Returns a function that sends the `drain` and `idle` Serf queries to balancers. */
 export function askBalancers(queries: Queries, { name, boot }: NodeIdentity): AskBalancers {
-  return async (question, nodes, { timeoutMs, signal, onAnswer, onRefusal }) => {
+  return async (question, nodes, { timeoutMs, signal, onAnswer, onRejection }) => {
     const query: Query<{ node: string; boot: string }, Answer> =
       question === 'drain' ? drainQuery : idleQuery;
     // Balancers of an earlier Rollcall know the node by its agent's name.
@@ -40,7 +40,7 @@ export function askBalancers(queries: Queries, { name, boot }: NodeIdentity): As
       const until = forEachNew(onAnswer);
       const { answers, refused } = await queries.ask(query, node, { nodes: chunk, timeoutMs, signal, until });
       until(answers);
-      for (const [balancer, reason] of refused) onRefusal(balancer, reason);
+      for (const [balancer, reason] of refused) onRejection(balancer, reason);
     });
     await Promise.all(asking);
   };

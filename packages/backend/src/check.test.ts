@@ -170,11 +170,11 @@ describe('a TCP check', () => {
 describe('the check of a node', () => {
   // Another address of this machine stands in for the node's address.
   const address = '127.0.0.2';
-  const answer: RequestListener = (_, response) => response.end();
+  const respond: RequestListener = (_, response) => response.end();
   const starting = { check: home, address, isReady: false };
 
   it('fails while the app listens on localhost only, with that reason', async () => {
-    const port = await app(answer);
+    const port = await app(respond);
     expect(await checkNode({ ...starting, port }, never)).toMatchObject({
       passed: false,
       problem: expect.stringContaining('listens on localhost only'),

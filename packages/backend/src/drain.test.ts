@@ -110,8 +110,8 @@ describe('a drain', () => {
 
   it('keeps the timeout for a balancer that rejects the query', async () => {
     const timeouts: number[] = [];
-    const ask: AskBalancers = async (_question, _nodes, { timeoutMs, onAnswer, onRefusal }) => {
-      if (timeouts.push(timeoutMs) === 1) onRefusal('ha', 'not now');
+    const ask: AskBalancers = async (_question, _nodes, { timeoutMs, onAnswer, onRejection }) => {
+      if (timeouts.push(timeoutMs) === 1) onRejection('ha', 'not now');
       else onAnswer('ha', { applied: true, inFlight: 0, idle: true });
     };
     await drainOf(['ha'], ask).drain.run(budget());

@@ -20,7 +20,7 @@ export type AskBalancers = (
     readonly timeoutMs: number;
     readonly signal: AbortSignal;
     readonly onAnswer: (node: string, answer: Answer) => void;
-    readonly onRefusal: (node: string, reason: string) => void;
+    readonly onRejection: (node: string, reason: string) => void;
   },
 ) => Promise<void>;
 
@@ -162,7 +162,7 @@ export class Drain {
           unanswered.delete(node);
           this.#handleAnswer(node, answer);
         },
-        onRefusal: (balancer, reason) => {
+        onRejection: (balancer, reason) => {
           unanswered.delete(balancer);
           this.#parts.log.warn({ balancer, question, reason }, 'a balancer could not respond; retrying');
         },

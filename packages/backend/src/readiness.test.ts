@@ -4,7 +4,7 @@ import type { CheckResult } from './check.ts';
 import { afterCheck, nextCheckMs, notReadyYet, type Readiness } from './readiness.ts';
 
 const passed: CheckResult = { passed: true };
-const slow: CheckResult = { passed: false, problem: 'no answer', refused: false };
+const slow: CheckResult = { passed: false, problem: 'no response', refused: false };
 const refused: CheckResult = { passed: false, problem: 'connection refused', refused: true };
 
 /** The readiness after one check each second, the first at 1,000. */
@@ -37,7 +37,7 @@ describe('an app', () => {
   });
 
   it('has the problem of its last check until one passes', () => {
-    expect(after(refused, slow).lastProblem).toBe('no answer');
+    expect(after(refused, slow).lastProblem).toBe('no response');
     expect(after(slow, passed).lastProblem).toBeUndefined();
   });
 });

@@ -15,7 +15,7 @@ describe('ROLLCALL_CHECK', () => {
   });
 
   it.each(['health', 'http://example.com/', '/a b', '/a\r\nx: y', '/../etc', `/${'x'.repeat(128)}`])(
-    'refuses %j',
+    'rejects %j',
     (text) => expect(variables.check.parse(text)).toBeUndefined(),
   );
 });

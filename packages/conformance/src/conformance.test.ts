@@ -51,7 +51,7 @@ describe('a role', () => {
       'its variables are named ROLLCALL_…',
     ],
     ['does not describe a variable', withText({ about: '' }), 'its variables are named ROLLCALL_…'],
-    ['refuses its own default', withText({ parse: () => undefined }), 'each string or number default'],
+    ['rejects its own default', withText({ parse: () => undefined }), 'each string or number default'],
     [
       'throws at a value',
       withText({

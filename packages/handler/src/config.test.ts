@@ -102,11 +102,11 @@ describe("a node's configuration", () => {
     ['ROLLCALL_APP_PORT', '80 ', "the node's s6 services also read it"],
     ['ROLLCALL_SITE', ' x ', 'is not allowed: there is no x'],
     ['rollcall_port', '80', 'write it in upper case: ROLLCALL_PORT'],
-  ])('has the reason for refusing %s=%s', (name, text, why) => {
+  ])('has the reason for rejecting %s=%s', (name, text, why) => {
     expect(problems({ [name]: text })).toContain(why);
   });
 
-  it.each(['0', '65536', '-1', '1.5', '1e3', '8 0', 'eighty', '0x50'])('refuses the port %j', (text) => {
+  it.each(['0', '65536', '-1', '1.5', '1e3', '8 0', 'eighty', '0x50'])('rejects the port %j', (text) => {
     expect(problems({ ROLLCALL_PORT: text })).toBe(
       `ROLLCALL_PORT: ${JSON.stringify(text)} is not allowed; it must be a whole number from 1 to 65535`,
     );
@@ -149,17 +149,17 @@ describe('a secret', () => {
     expect(readConfig({ ROLLCALL_KEY_FILE: `"${typed}"\r` }, variables).key).toBe('abc');
   });
 
-  it('is refused when its file is empty, as the node would run without it', () => {
+  it('is rejected when its file is empty, as the node would run without it', () => {
     const empty = join(mkdtempSync(join(tmpdir(), 'rollcall-config-')), 'key');
     writeFileSync(empty, '\n');
     expect(problems({ ROLLCALL_KEY_FILE: empty })).toBe(`ROLLCALL_KEY_FILE=${empty} is empty`);
   });
 
-  it('is refused when it is set twice', () => {
+  it('is rejected when it is set twice', () => {
     expect(problems({ ROLLCALL_KEY: 'abc', ROLLCALL_KEY_FILE: file })).toContain('both set');
   });
 
-  it('is refused when its file cannot be read', () => {
+  it('is rejected when its file cannot be read', () => {
     expect(problems({ ROLLCALL_KEY_FILE: '/nowhere/key' })).toContain(
       'ROLLCALL_KEY_FILE=/nowhere/key cannot be read',
     );

@@ -134,7 +134,7 @@ describe('the host of a role', () => {
     expect(await status()).toMatchObject({ role: 'backend', type: 'greeter' });
   });
 
-  it('is starting, and not healthy, until its agent has answered', async () => {
+  it('is starting, and not healthy, until its agent has responded', async () => {
     const { cluster, status } = await hosted({});
     expect(await status()).toMatchObject({
       phase: 'starting',

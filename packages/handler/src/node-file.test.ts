@@ -19,7 +19,7 @@ it.each([
   ['has no instance ID', JSON.stringify({ ...node, boot: undefined })],
   ['has no key', JSON.stringify({ ...node, rpcAuthKey: '' })],
   ['has no port', JSON.stringify({ ...node, rpcPort: '' })],
-])('a file that %s is refused', (_what, text) => {
+])('a file that %s is rejected', (_what, text) => {
   writeFileSync(file, text);
   expect(() => readNodeFile(file)).toThrow(expect.objectContaining({ code: 'NOT_PREPARED' }));
 });

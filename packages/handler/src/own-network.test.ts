@@ -11,7 +11,7 @@ async function portInUse(): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-it('a gossip port that another program uses is refused with advice', async () => {
+it('a gossip port that another program uses is rejected with advice', async () => {
   await expect(requireFree(await portInUse())).rejects.toMatchObject({
     code: 'BAD_CONFIGURATION',
     message: expect.stringContaining('choose another with ROLLCALL_GOSSIP_PORT'),
@@ -54,7 +54,7 @@ it.each([
   },
 );
 
-it('an address that only reaches the node itself is refused with advice', async () => {
+it('an address that only reaches the node itself is rejected with advice', async () => {
   const onWaiting = vi.fn();
   await expect(
     addressTowards(['127.0.0.1:7946', 'localhost', '[::1]'], onWaiting, 700),

@@ -19,7 +19,7 @@ describe('a role', () => {
     ["a key of the host's own settings", { variables: { drainSeconds: variable('ROLLCALL_DRAIN') } }],
     ["a variable of the host's own settings", { variables: { own: variable('ROLLCALL_DRAIN_SECONDS') } }],
     ["the file of one of the host's secrets", { variables: { own: variable('ROLLCALL_GOSSIP_KEY_FILE') } }],
-  ])('with %s is refused', (_what, wrong) => {
+  ])('with %s is rejected', (_what, wrong) => {
     expect(() => defineHandler({ ...role, ...wrong })).toThrow(expect.objectContaining({ code: 'BAD_ROLE' }));
   });
 });

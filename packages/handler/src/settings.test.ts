@@ -14,7 +14,7 @@ describe('ROLLCALL_JOIN', () => {
   });
 
   it.each(['a,,b', 'a b', 'a:0', 'a:99999', '-a', 'a:', 'http://a', '[fd00::1', 'a;b'])(
-    'refuses %j',
+    'rejects %j',
     (text) => {
       expect(settings.join.parse(text)).toBeUndefined();
     },
@@ -26,7 +26,7 @@ describe('ROLLCALL_ADVERTISE', () => {
     expect(settings.advertise.parse(text)).toBe(text);
   });
 
-  it.each(['host', '10.0.0.1:', '10.0.0.1:x', '10.0.0', '10.0.0.1:70000'])('refuses %j', (text) => {
+  it.each(['host', '10.0.0.1:', '10.0.0.1:x', '10.0.0', '10.0.0.1:70000'])('rejects %j', (text) => {
     expect(settings.advertise.parse(text)).toBeUndefined();
   });
 });
@@ -48,7 +48,7 @@ describe('the gossip key', () => {
     expect(gossipKey(undefined, file)).toBe(key);
   });
 
-  it('is refused when the file has no valid key', () => {
+  it('is rejected when the file has no valid key', () => {
     writeFileSync(file, 'short');
     expect(() => gossipKey(undefined, file)).toThrow(`${file}: The gossip key`);
   });

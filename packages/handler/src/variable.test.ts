@@ -29,7 +29,7 @@ describe('two sets of variables', () => {
       { a: variable('ROLLCALL_A'), b: variable('ROLLCALL_A') },
       'the variable ROLLCALL_A is defined twice',
     ],
-  ])('with %s are refused', (_what, theirs, message) => {
+  ])('with %s are rejected', (_what, theirs, message) => {
     expect(() => joinVariables(ours, theirs)).toThrow(
       expect.objectContaining({ code: 'BAD_ROLE', message: expect.stringContaining(message) }),
     );

@@ -212,7 +212,7 @@ describe('a node that requests a drain', () => {
     expect(haproxy.server('s1')?.mode).toBe('ready');
   });
   it('is out of rotation even when HAProxy rejects another change', async () => {
-    haproxy.refuses = (step) => step.do === 'add';
+    haproxy.rejects = (step) => step.do === 'add';
     view = viewOf(backend('s1'), backend('s2'), backend('s0'));
     expect(await ask(drainQuery, 's1')).toEqual({ applied: true, inFlight: 0, idle: true });
   });

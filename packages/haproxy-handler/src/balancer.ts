@@ -135,7 +135,7 @@ export class Balancer implements RunningRole {
   }
 
   refresh(): void {
-    this.#options.configuration.retryRefused();
+    this.#options.configuration.retryRejected();
     this.#options.https?.refresh();
     this.#refresh();
   }
@@ -163,8 +163,8 @@ export class Balancer implements RunningRole {
     return {
       servers: serverStatuses(state),
       services: serviceStatuses(state, maintenance.services, configuration.appliesSettings),
-      refused: state.refused,
-      refusedClaims: state.routing.refused.map(({ nodes: _, ...rejection }) => rejection),
+      refused: state.rejected,
+      refusedClaims: state.routing.rejected.map(({ nodes: _, ...rejection }) => rejection),
       heartbeats: this.#connections.watched,
       ...(gate && { acceptsHeldPorts: configuration.acceptsHeldPorts }),
       reloads: configuration.file.reloads,

@@ -32,13 +32,13 @@ export class BalancerFiles {
   /** Updates all files. A failed write does not prevent the others. */
   async write(reconciler: Reconciler): Promise<void> {
     const { configuration, nodeFiles, awayServicesPath, history, log } = this.#options;
-    const { registered, away, refusedSteps } = reconciler.state;
+    const { registered, away, rejectedSteps } = reconciler.state;
     const errors = [
       await errorOf(nodeFiles.save(registered)),
       await errorOf(saveAwayServices(awayServicesPath, away)),
       await errorOf(history.save()),
       configuration.file.mayReload
-        ? await errorOf(configuration.update(() => reconciler.content, refusedSteps))
+        ? await errorOf(configuration.update(() => reconciler.content, rejectedSteps))
         : undefined,
     ];
     const error = errors.find((each) => each !== undefined);

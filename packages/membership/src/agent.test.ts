@@ -13,7 +13,7 @@ afterEach(async () => {
 const silent = { debug() {}, info() {}, warn() {}, error() {} };
 
 /**
- * An agent that answers a join of `10.0.0.1` at once, and of any other address when `answer` is called.
+ * An agent that responds to a join of `10.0.0.1` at once, and of any other address when `respond` is called.
  *
  * @param tagErrors its errors for the first changes of tags
  */
@@ -40,16 +40,16 @@ async function open(tagErrors: string[] = []) {
   });
   [fake, agent] = [server, client];
   await connected.promise;
-  return { fake: server, agent: client, tagChanges, answer: async () => (await slowJoin.promise)() };
+  return { fake: server, agent: client, tagChanges, respond: async () => (await slowJoin.promise)() };
 }
 
 test('slow commands do not wait for each other, and their connections are used again', async () => {
-  const { fake, agent, answer } = await open();
+  const { fake, agent, respond } = await open();
   const slow = agent.join(['10.0.0.2']);
   await agent.join(['10.0.0.1']);
   const { connections } = fake;
   await agent.join(['10.0.0.1']);
-  await answer();
+  await respond();
   await slow;
   await Promise.all([agent.join(['10.0.0.1']), agent.join(['10.0.0.1'])]);
   expect(fake.connections).toBe(connections);

@@ -1,5 +1,5 @@
 import type { DirectQuery } from './direct-query.ts';
-import { type AskEnvelope, openAsk, sealAnswer, sealRefusal } from './envelope.ts';
+import { type AskEnvelope, openAsk, sealAnswer, sealRejection } from './envelope.ts';
 import { isMembershipError, MembershipError, messageOf } from './errors.ts';
 import type { Log } from './log.ts';
 import type { AnswerHandler, Query } from './query.ts';
@@ -66,7 +66,7 @@ export class Answerer {
     try {
       await respond(sealed).catch((error) => {
         if (!isMembershipError(error, 'RPC_REFUSED') || !error.message.includes('exceeds limit')) throw error;
-        return respond(sealRefusal(`its answer of ${sealed.length} bytes does not fit in one packet`));
+        return respond(sealRejection(`its answer of ${sealed.length} bytes does not fit in one packet`));
       });
     } catch (error) {
       // The deadline has passed at the agent, or the agent is gone.
@@ -97,7 +97,7 @@ export class Answerer {
     const deadline = new AbortController();
     const timer = setTimeout(() => deadline.abort(), handlerBudgetMs(limitMs));
     const answering = async () => sealAnswer(await handler(ask, { from, signal: deadline.signal }));
-    const sealed = await answering().catch((error) => sealRefusal(messageOf(error)));
+    const sealed = await answering().catch((error) => sealRejection(messageOf(error)));
     clearTimeout(timer);
     this.#log.debug({ query, from, nonce, late: deadline.signal.aborted }, 'answering a query');
     return sealed;

@@ -122,7 +122,7 @@ class Tally<Answer> {
   readonly #nodes: ReadonlySet<string> | undefined;
   readonly #until: (answers: ReadonlyMap<string, Answer>) => boolean;
   readonly #answers = new Map<string, Answer>();
-  readonly #refused = new Map<string, string>();
+  readonly #rejected = new Map<string, string>();
 
   constructor(schema: v.GenericSchema<Answer>, { nodes, until = () => false }: AskOptions<Answer>) {
     this.#schema = schema;
@@ -133,7 +133,7 @@ class Tally<Answer> {
   add(node: string, payload: Uint8Array): void {
     if (this.#nodes && !this.#nodes.has(node)) return;
     const opened = openAnswer(payload, this.#schema);
-    if ('refused' in opened) this.#refused.set(node, opened.refused);
+    if ('refused' in opened) this.#rejected.set(node, opened.refused);
     else this.#answers.set(node, opened.content);
   }
 
@@ -143,11 +143,11 @@ class Tally<Answer> {
   }
 
   result(): Answers<Answer> {
-    return { answers: this.#answers, refused: this.#refused, missing: this.#missing() };
+    return { answers: this.#answers, refused: this.#rejected, missing: this.#missing() };
   }
 
   #missing(): string[] {
-    return [...(this.#nodes ?? [])].filter((name) => !this.#answers.has(name) && !this.#refused.has(name));
+    return [...(this.#nodes ?? [])].filter((name) => !this.#answers.has(name) && !this.#rejected.has(name));
   }
 }
 

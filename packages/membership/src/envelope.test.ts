@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import * as v from 'valibot';
 import { expect, test } from 'vitest';
-import { openAnswer, openAsk, sealAnswer, sealAsk, sealRefusal } from './envelope.ts';
+import { openAnswer, openAsk, sealAnswer, sealAsk, sealRejection } from './envelope.ts';
 
 const schema = v.object({ node: v.string() });
 const envelope = { from: 's1', nonce: 'n', limitMs: 1_000, ask: { node: 'x' } };
@@ -9,13 +9,13 @@ const envelope = { from: 's1', nonce: 'n', limitMs: 1_000, ask: { node: 'x' } };
 test('a node can open what another one packs', () => {
   expect(openAsk(sealAsk(envelope), schema)).toEqual({ content: envelope });
   expect(openAnswer(sealAnswer({ node: 'x' }), schema)).toEqual({ content: { node: 'x' } });
-  expect(openAnswer(sealRefusal('no'), schema)).toEqual({ refused: 'no' });
+  expect(openAnswer(sealRejection('no'), schema)).toEqual({ refused: 'no' });
 });
 
 test('a reason from another node is one short line', () => {
   const long = Buffer.from(JSON.stringify({ refused: `no\n\u001b[2J${'x'.repeat(900)}` }));
   expect(openAnswer(long, schema)).toEqual({ refused: expect.stringMatching(/^no\?\?\[2Jx{100,200}$/) });
-  expect(sealRefusal('x'.repeat(5_000)).length).toBeLessThan(300);
+  expect(sealRejection('x'.repeat(5_000)).length).toBeLessThan(300);
 });
 
 test('anything else is rejected with one line', () => {

@@ -41,7 +41,7 @@ export function sealAnswer(answer: unknown): Uint8Array {
 }
 
 /** Truncates the reason so that it fits in a packet. */
-export function sealRefusal(reason: string): Uint8Array {
+export function sealRejection(reason: string): Uint8Array {
   return Buffer.from(JSON.stringify({ refused: reason.slice(0, MAX_REASON) }));
 }
 

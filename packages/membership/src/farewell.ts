@@ -9,7 +9,8 @@ export interface Farewell {
 }
 
 const TIMEOUT_MS = 300;
-const KNOWN = 'known\n';
+/** The response of a node that has relayed the departure. */
+export const FAREWELL_RESPONSE = 'known\n';
 
 export function farewellLine({ name, boot }: Farewell): string {
   return `left ${name} ${boot}\n`;
@@ -20,9 +21,6 @@ export function parseFarewell(line: string): Farewell | undefined {
   const [, name, boot] = /^left (\S{1,63}) ([0-9a-z]{1,32})\n$/.exec(line) ?? [];
   return name !== undefined && boot !== undefined ? { name, boot } : undefined;
 }
-
-/** The response of a node that has relayed the departure. */
-export const farewellAnswer = KNOWN;
 
 /**
  * Notifies another node's identity server that this node is stopping. That node relays the departure, so the
@@ -39,12 +37,12 @@ export async function sayFarewell(
   let text = '';
   socket.on('data', (chunk) => {
     text += chunk;
-    if (text.endsWith(KNOWN)) socket.end();
+    if (text.endsWith(FAREWELL_RESPONSE)) socket.end();
   });
   try {
     socket.write(farewellLine(farewell));
     await once(socket, 'close');
-    return text.endsWith(KNOWN);
+    return text.endsWith(FAREWELL_RESPONSE);
   } catch {
     return false;
   } finally {

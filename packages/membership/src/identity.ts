@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { DETAILS_BYTES_MAX } from './details.ts';
 import { type DirectQuery, parseDirectQuery } from './direct-query.ts';
-import { type Farewell, farewellAnswer, parseFarewell } from './farewell.ts';
+import { FAREWELL_RESPONSE, type Farewell, parseFarewell } from './farewell.ts';
 import { HEARTBEAT_SUBSCRIPTION, HeartbeatSender } from './heartbeat.ts';
 import { readLines } from './read-lines.ts';
 import { splitLines } from './split-lines.ts';
@@ -75,7 +75,7 @@ export class IdentityServer {
     if (!farewell) return;
     // This fails if the local agent is down or this node is also stopping.
     const isKnown = await this.onFarewell?.(farewell, address).catch(() => false);
-    if (isKnown) socket.end(farewellAnswer);
+    if (isKnown) socket.end(FAREWELL_RESPONSE);
   }
 
   get port(): number {

@@ -96,8 +96,8 @@ export function routesProblem(text: string): string | undefined {
   const given = text.split(',');
   for (const each of given) {
     const read = readRoute(each);
-    if ('refused' in read) {
-      return given.length === 1 ? read.refused : `in ${JSON.stringify(each.trim())}, ${read.refused}`;
+    if ('rejected' in read) {
+      return given.length === 1 ? read.rejected : `in ${JSON.stringify(each.trim())}, ${read.rejected}`;
     }
   }
   if (parseRoutes(text)) return undefined;
@@ -112,27 +112,28 @@ export function isMixed(routes: readonly Route[]): boolean {
   return tcp > 0 && tcp < routes.length;
 }
 
-type Read = { readonly route: Route } | { readonly refused: string };
+type Read = { readonly route: Route } | { readonly rejected: string };
 
 function readRoute(text: string): Read {
   const given = text.trim();
-  if (given === '') return { refused: 'it is empty; use `/` to match all requests' };
+  if (given === '') return { rejected: 'it is empty; use `/` to match all requests' };
   if (given === INTERNAL_ROUTE) return { route: given };
   if (/^(tcp|tls|sni):/i.test(given)) return readPortRoute(given);
   const [, scheme, site = '', path = '', more] =
     /^(?:([a-z][a-z0-9+.-]*):\/\/)?([^/?#]*)([^?#]*)(.*)$/is.exec(given) ?? [];
   if (scheme !== undefined && !/^https?$/i.test(scheme)) {
-    return { refused: `a route cannot start with ${scheme}://; write HOST, HOST/PATH, /PATH or tcp:PORT` };
+    return { rejected: `a route cannot start with ${scheme}://; write HOST, HOST/PATH, /PATH or tcp:PORT` };
   }
-  if (more) return { refused: `a route cannot have anything after its path; remove ${JSON.stringify(more)}` };
+  if (more)
+    return { rejected: `a route cannot have anything after its path; remove ${JSON.stringify(more)}` };
   const host = readHost(site);
-  if ('refused' in host) return host;
-  if (scheme !== undefined && host.route === '') return { refused: `there is no host after ${scheme}://` };
+  if ('rejected' in host) return host;
+  if (scheme !== undefined && host.route === '') return { rejected: `there is no host after ${scheme}://` };
   // Percent-encode non-ASCII characters, as browsers do.
   const sent = path.replace(/[^\p{ASCII}\p{Cs}]+/gu, encodeURIComponent);
   if (!PATH.test(sent) || sent.split('/').some((part) => part === '.' || part === '..')) {
     return {
-      refused:
+      rejected:
         'a path may only contain letters, digits and ._~%+:=&@- between single slashes, and no . or .. segment',
     };
   }
@@ -144,15 +145,15 @@ function readPortRoute(given: string): Read {
   if (by === 'tcp') {
     const route = given.toLowerCase();
     if (tcpPortOf(route) !== undefined) return { route };
-    return { refused: 'a TCP route must be tcp:PORT, with a port from 1 to 65535' };
+    return { rejected: 'a TCP route must be tcp:PORT, with a port from 1 to 65535' };
   }
   const [, name = '', port = ''] = /^...:([^:/]+):(\d+)$/.exec(given) ?? [];
   const host = readHost(name);
-  if (name !== '' && 'refused' in host) return host;
-  if (name.startsWith(WILDCARD)) return { refused: 'a TLS route cannot use a wildcard; list each host' };
+  if (name !== '' && 'rejected' in host) return host;
+  if (name.startsWith(WILDCARD)) return { rejected: 'a TLS route cannot use a wildcard; list each host' };
   const route = 'route' in host ? `${by}:${host.route}:${port}` : '';
   if (tcpPortOf(route) !== undefined) return { route };
-  return { refused: `a TLS route must be ${by}:HOST:PORT, with a port from 1 to 65535` };
+  return { rejected: `a TLS route must be ${by}:HOST:PORT, with a port from 1 to 65535` };
 }
 
 /** Parses the host of a route, which may be a wildcard. An empty host matches any host. */
@@ -160,20 +161,20 @@ function readHost(site: string): Read {
   if (site === '') return { route: '' };
   const [, name = '', port] = /^(.*?)(?::(\d+))?$/s.exec(site) ?? [];
   if (port !== undefined && !DEFAULT_PORTS.includes(port)) {
-    return { refused: `a host is served on every port of the balancer; remove ":${port}"` };
+    return { rejected: `a host is served on every port of the balancer; remove ":${port}"` };
   }
   const below = name.startsWith(WILDCARD) ? WILDCARD : '';
   if (name.slice(below.length).includes('*')) {
-    return { refused: 'a wildcard can only replace the first label of a host, as in *.example.com' };
+    return { rejected: 'a wildcard can only replace the first label of a host, as in *.example.com' };
   }
   if (name.includes('_')) {
-    return { refused: 'a host name cannot contain an underscore (RFC 1123); use "-" instead' };
+    return { rejected: 'a host name cannot contain an underscore (RFC 1123); use "-" instead' };
   }
   const rest = name.slice(below.length);
   const host = (/^\p{ASCII}*$/u.test(rest) ? rest.toLowerCase() : domainToASCII(rest)).replace(/\.$/, '');
   if (HOST.test(host)) return { route: `${below}${host}` };
   return {
-    refused:
+    rejected:
       'a host may only contain letters, digits and "-" between single dots; a path must start with "/"',
   };
 }

@@ -49,9 +49,9 @@ test('the end of a connection rejects all that is pending', async () => {
 
 test.each<[string, (request: Request, connection: Connection) => void]>([
   ['garbage', (_request, connection) => connection.sendRaw(Uint8Array.of(0xc1))],
-  ['an answer without a request', ({ seq }, connection) => connection.reply(seq + 1)],
+  ['a response without a request', ({ seq }, connection) => connection.reply(seq + 1)],
   [
-    'a second answer',
+    'a second response',
     ({ seq }, connection) => [connection.reply(seq, joined), connection.reply(seq, joined)],
   ],
   ['a value instead of a header', (_request, connection) => connection.sendRaw(encode('hello'))],
@@ -74,15 +74,15 @@ test.each([
 });
 
 test('an error comes with a body, except for a missing key', async () => {
-  const refusing = await connectTo(({ command, seq }, connection) => {
+  const rejecting = await connectTo(({ command, seq }, connection) => {
     if (command === 'join') connection.reply(seq, { Num: 0 }, 'no node there');
     else if (command === 'members') connection.reply(seq, undefined, 'Authentication required');
     else connection.reply(seq);
   });
   const [join, members, last] = await Promise.allSettled([
-    refusing.join(['a']),
-    refusing.members(),
-    refusing.tags({}),
+    rejecting.join(['a']),
+    rejecting.members(),
+    rejecting.tags({}),
   ]);
   expect(join).toMatchObject({
     reason: { code: 'RPC_REFUSED', message: expect.stringContaining('no node there') },

@@ -149,10 +149,10 @@ test('returning to the former tags after a restart of the agent resolves all cal
 test('rejected tags fail only the callers that wait for them', async () => {
   const { applied, reconciler } = create();
   reconciler.observe({});
-  const refused = reconciler.set(one);
+  const rejected = reconciler.set(one);
   const later = reconciler.set(two);
   applied[0]?.reply.reject(new MembershipError('RPC_REFUSED', 'no'));
-  await expect(refused).rejects.toMatchObject({ code: 'RPC_REFUSED' });
+  await expect(rejected).rejects.toMatchObject({ code: 'RPC_REFUSED' });
   reconciler.observe({});
   reconciler.observe(two);
   await later;

@@ -27,14 +27,14 @@ let routeMap: Map<string, string>;
 let needed: Set<string>;
 let takenPort: number | undefined;
 let endedAt: number | undefined;
-let refuses: (text: string) => string | undefined;
+let rejects: (text: string) => string | undefined;
 let updater: ConfigurationUpdater;
 
 const file = () => join(directory, 'haproxy.cfg');
 const onDisk = () => readFile(file(), 'utf8').catch(() => undefined);
 const marks = (text: string | undefined) => text?.split('\n').filter((line) => /^# \w+$/.test(line));
 const content = (): ServiceContent => ({ servers, routeMap, needed, neededSoon: undefined });
-const update = (refusedSteps: string[] = []) => updater.update(content, refusedSteps);
+const update = (rejectedSteps: string[] = []) => updater.update(content, rejectedSteps);
 const fingerprintIn = (text: string | undefined) => / str\((\w+)\//.exec(text ?? '')?.[1];
 const backendsIn = (text: string | undefined) => / str\(\w+\/(.*)\)/.exec(text ?? '')?.[1]?.split('/') ?? [];
 const restartHandler = () => {
@@ -46,7 +46,7 @@ const restartHandler = () => {
       upToDateMark: join(directory, 'up-to-date'),
     },
     settings: { adminPort: null, hardStopSeconds: 60 },
-    check: async (path) => refuses(await readFile(path, 'utf8')),
+    check: async (path) => rejects(await readFile(path, 'utf8')),
     portProblem: async (port) => (port === takenPort ? 'in use' : undefined),
     readTemplate: async () => wanted,
     lastKnownGood: new LastKnownGoodTemplate(join(directory, 'last-known-good.json')),
@@ -83,7 +83,7 @@ beforeEach(async () => {
   needed = new Set(['web']);
   takenPort = undefined;
   endedAt = undefined;
-  refuses = () => undefined;
+  rejects = () => undefined;
   restartHandler();
 });
 afterEach(() => rm(directory, { recursive: true }));
@@ -117,7 +117,7 @@ describe('at the first start', () => {
     expect(marks(await onDisk())).toEqual(['# first']);
   });
   it('does not write a configuration that HAProxy rejects', async () => {
-    refuses = () => 'unknown keyword';
+    rejects = () => 'unknown keyword';
     await update();
     expect(await onDisk()).toBeUndefined();
     expect(updater.problem).toContain('unknown keyword');
@@ -200,7 +200,7 @@ describe('while HAProxy runs', () => {
 
   describe('a template that HAProxy rejects', () => {
     beforeEach(async () => {
-      refuses = (text) => (text.includes('# second') ? 'unknown keyword' : undefined);
+      rejects = (text) => (text.includes('# second') ? 'unknown keyword' : undefined);
       wanted = template('second');
       await update();
     });
@@ -247,7 +247,7 @@ describe('while HAProxy runs', () => {
       expect(haproxy.reloads).toBe(1);
     });
     it('is tried again on request', async () => {
-      updater.retryRefused();
+      updater.retryRejected();
       await update();
       expect(haproxy.reloads).toBe(1);
       expect(updater.problem).toBeUndefined();
@@ -391,7 +391,7 @@ frontend tcp-{{port}}
     };
   };
   let onDiskNow: string | undefined;
-  const refused = () => Object.fromEntries(updater.backends.unavailable);
+  const rejected = () => Object.fromEntries(updater.backends.unavailable);
 
   beforeEach(async () => {
     wanted = open('first');
@@ -441,7 +441,7 @@ frontend tcp-{{port}}
     needed = new Set(['web', 'a', 'b', 'c', '*:5432', '*:7', '*:8']);
     await update();
     expect([...haproxy.configured].sort()).toEqual(['*:8', 'a', 'b', 'c', 'web']);
-    expect(refused()).toEqual({
+    expect(rejected()).toEqual({
       '*:5432': 'is unavailable: cannot bind *:5432',
       '*:7': 'is unavailable: cannot bind *:7',
     });
@@ -456,15 +456,15 @@ frontend tcp-{{port}}
     takenPort = 7;
     needed = new Set(['web', '*:7']);
     await update();
-    expect(refused()).toEqual({ '*:7': 'is unavailable: in use' });
+    expect(rejected()).toEqual({ '*:7': 'is unavailable: in use' });
     expect(haproxy.reloads).toBe(0);
   });
 
   it('one that the check rejects is never written to the file', async () => {
-    refuses = (text) => (/^backend bad$/m.test(text) ? 'no such thing' : undefined);
+    rejects = (text) => (/^backend bad$/m.test(text) ? 'no such thing' : undefined);
     needed = new Set(['web', 'bad']);
     await update();
-    expect(refused()).toEqual({ bad: 'was rejected by HAProxy: no such thing' });
+    expect(rejected()).toEqual({ bad: 'was rejected by HAProxy: no such thing' });
     expect(haproxy.reloads).toBe(0);
     expect(await onDisk()).not.toContain('backend bad');
   });
@@ -476,7 +476,7 @@ frontend tcp-{{port}}
     failing();
     await update();
     expect(haproxy.reloads).toBe(0);
-    updater.retryRefused();
+    updater.retryRejected();
     await update();
     expect([...haproxy.configured]).toContain('*:7');
     failing('*:9');
@@ -484,7 +484,7 @@ frontend tcp-{{port}}
     await update();
     needed = new Set(['web']);
     await update();
-    expect(refused()).toEqual({});
+    expect(rejected()).toEqual({});
   });
 
   it('one that the template lacks is rejected without a reload', async () => {
@@ -494,7 +494,7 @@ frontend tcp-{{port}}
     needed = new Set(['web', 'shop', '*:7']);
     await update();
     await update();
-    expect(refused()).toEqual({
+    expect(rejected()).toEqual({
       shop: 'is not supported by /own.hbs',
       '*:7': 'is not supported by /own.hbs',
     });
@@ -508,8 +508,8 @@ frontend tcp-{{port}}
     const names = Array.from({ length: 300 }, (_, at) => `${'s'.repeat(28)}${100 + at}`);
     needed = new Set(['web', ...names]);
     await update();
-    expect(Object.keys(refused()).length).toBeGreaterThan(0);
-    expect(haproxy.configured.size + Object.keys(refused()).length).toBe(301);
+    expect(Object.keys(rejected()).length).toBeGreaterThan(0);
+    expect(haproxy.configured.size + Object.keys(rejected()).length).toBe(301);
     expect([...haproxy.configured].join('/').length).toBeLessThanOrEqual(8_192);
   });
 
@@ -526,7 +526,7 @@ frontend tcp-{{port}}
     failing('*:7');
     await update();
     expect([...haproxy.configured].sort()).toEqual(['shop', 'web']);
-    expect(refused()).toEqual({ '*:7': 'is unavailable: cannot bind *:7' });
+    expect(rejected()).toEqual({ '*:7': 'is unavailable: cannot bind *:7' });
     expect(updater.problem).toBeUndefined();
   });
 

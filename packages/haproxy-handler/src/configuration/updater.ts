@@ -76,7 +76,7 @@ export class ConfigurationUpdater {
   }
 
   /** The next update retries rejected templates, services and ports. */
-  retryRefused(): void {
+  retryRejected(): void {
     this.#rejected.clear();
     this.backends.retryUnavailable();
   }

@@ -31,7 +31,7 @@ export class InMemoryHaproxy implements LoadBalancer {
   /** Called before each reload. */
   onReload: () => void | Promise<void> = () => {};
   /** Steps that it always rejects. */
-  refuses: (step: Step) => boolean = () => false;
+  rejects: (step: Step) => boolean = () => false;
 
   async read(): Promise<HaproxyState> {
     this.readings += 1;
@@ -65,7 +65,7 @@ export class InMemoryHaproxy implements LoadBalancer {
     this.#failIfDown();
     this.#failOnce();
     const server = this.servers.get(targetOf(step));
-    if (this.refuses(step) || !this.#isPossible(step, server)) {
+    if (this.rejects(step) || !this.#isPossible(step, server)) {
       throw new BalancerError('STEP_REFUSED', `HAProxy refused ${JSON.stringify(step)}`);
     }
     this.applied.push(step);

@@ -69,7 +69,7 @@ describe('show servers state', () => {
     expect(parseServersState(STATE.split('\n').slice(0, 2).join('\n'))).toEqual([]);
   });
   it.each(['', '2\n# srv_name\n', '1\n# srv_name\ns1', 'Permission denied'])(
-    'is refused in another format: %j',
+    'is rejected in another format: %j',
     (text) => {
       expect(() => parseServersState(text)).toThrow(expect.objectContaining({ code: 'HAPROXY_GARBLED' }));
     },

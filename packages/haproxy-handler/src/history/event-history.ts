@@ -4,7 +4,7 @@ import { readIfPresent, writeIfChanged } from '@rollcall/templating/files';
 import * as v from 'valibot';
 import type { BalancerState } from '../reconciliation/reconciler.ts';
 import type { Routing } from '../routes/routing.ts';
-import { LastingRefusals } from './refusals.ts';
+import { LastingRejections } from './rejections.ts';
 import type { EventName, NodeEvent } from './server-events.ts';
 import { TrafficEvents } from './traffic-events.ts';
 
@@ -33,8 +33,8 @@ export class EventHistory {
   /** Ordered by each node's latest event, oldest first. */
   readonly #entries = new Map<string, HistoryEntry[]>();
   readonly #traffic = new TrafficEvents();
-  readonly #rejectedNodes = new LastingRefusals<{ reason: string; nodes: readonly string[] }>();
-  readonly #rejectedRoutes = new LastingRefusals<Routing['refused'][number]>();
+  readonly #rejectedNodes = new LastingRejections<{ reason: string; nodes: readonly string[] }>();
+  readonly #rejectedRoutes = new LastingRejections<Routing['rejected'][number]>();
 
   constructor(path: string, log: Log) {
     this.#path = path;
@@ -73,14 +73,14 @@ export class EventHistory {
   }
 
   /** Records the events that HAProxy's counters reveal, and rejections that have persisted. */
-  recordState({ registered, refused, routing, current }: BalancerState): void {
+  recordState({ registered, rejected, routing, current }: BalancerState): void {
     const now = steadyNow();
     for (const event of current ? this.#traffic.read(registered, current) : []) this.record(event);
-    const rejectedNodes = refused.map(({ name, reason }) => ({ reason, nodes: [name] }));
-    for (const { refusal, nodes } of this.#rejectedNodes.update(rejectedNodes, now))
-      for (const node of nodes) this.record({ node, what: 'refused', cause: refusal.reason });
-    for (const { refusal, nodes, isNew } of this.#rejectedRoutes.update(routing.refused, now)) {
-      const { service, route, reason, heldBy } = refusal;
+    const rejectedNodes = rejected.map(({ name, reason }) => ({ reason, nodes: [name] }));
+    for (const { rejection, nodes } of this.#rejectedNodes.update(rejectedNodes, now))
+      for (const node of nodes) this.record({ node, what: 'refused', cause: rejection.reason });
+    for (const { rejection, nodes, isNew } of this.#rejectedRoutes.update(routing.rejected, now)) {
+      const { service, route, reason, heldBy } = rejection;
       // The log field `service` is reserved for the s6 service that writes the line.
       const line = { event: 'claim-refused', claimant: service, route, reason, heldBy };
       if (isNew) this.#log.warn(line, `${service} cannot use the route ${route}: it ${reason}`);

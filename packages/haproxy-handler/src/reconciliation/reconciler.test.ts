@@ -231,16 +231,16 @@ describe('after a failure', () => {
   it('a rejected step does not stop the others', async () => {
     view = viewOf(backend('s1'), backend('s2'));
     await reconciler.reconcile();
-    haproxy.refuses = (step) => step.do === 'add';
+    haproxy.rejects = (step) => step.do === 'add';
     events.length = 0;
     view = viewOf(backend('s1', { state: 'draining' }), backend('s2'), backend('s3'));
     const state = await reconciler.reconcile();
     expect(modes()).toEqual(['s1 maint', 's2 ready']);
     expect(state.problem).toContain('refused');
-    expect(state.refusedSteps).toEqual(['add s3']);
+    expect(state.rejectedSteps).toEqual(['add s3']);
     expect(state.current?.servers.size).toBe(2);
     haproxy.servers.set('web/s3', current('s3'));
-    expect((await reconciler.reconcile()).refusedSteps).toBeUndefined();
+    expect((await reconciler.reconcile()).rejectedSteps).toBeUndefined();
     expect(eventNames()).toEqual(['s1 draining', 's3 ready', 's3 applied']);
   });
 

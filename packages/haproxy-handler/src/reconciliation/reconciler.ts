@@ -57,7 +57,7 @@ export interface ReconcilerOptions {
 export interface BalancerState {
   /** The nodes' servers, in the modes that the nodes request. */
   readonly registered: readonly RegisteredServer[];
-  readonly refused: readonly RefusedNode[];
+  readonly rejected: readonly RefusedNode[];
   /** The registered servers, with the unreachable ones taken out of rotation. */
   readonly desired: readonly RegisteredServer[];
   readonly routing: Routing;
@@ -68,7 +68,7 @@ export interface BalancerState {
   /** Why HAProxy differs from the desired state. */
   readonly problem?: string;
   /** Changes that the runtime API rejected, such as `add s1`. A reload applies them from haproxy.cfg. */
-  readonly refusedSteps?: readonly string[];
+  readonly rejectedSteps?: readonly string[];
 }
 
 interface Reading {
@@ -101,7 +101,7 @@ export class Reconciler {
     const { registered, away } = options;
     this.#instances = new Map(registered.map(({ name, boot }) => [name, boot]));
     this.#protocols = protocolsOf(registered);
-    this.#state = this.#stateOf({ registered, refused: [], away }, undefined, undefined);
+    this.#state = this.#stateOf({ registered, rejected: [], away }, undefined, undefined);
   }
 
   get state(): BalancerState {
@@ -251,19 +251,19 @@ export class Reconciler {
       self,
     });
     for (const event of serverEvents(previous, registration)) onEvent(event);
-    const { servers: registered, refused } = registration;
+    const { servers: registered, rejected } = registration;
     const inDeploy = new Set(serversInDeploy(registered));
     nodes.follow(registered.filter((server) => server.mode === 'ready' || inDeploy.has(server)));
     const had = { servers: previous, routeMap: routing.routeMap };
     return this.#stateOf(
-      { registered, refused, away: servicesAway(away, had, registered) },
+      { registered, rejected, away: servicesAway(away, had, registered) },
       current,
       current?.routeMap ?? routing.routeMap,
     );
   }
 
   #stateOf(
-    { registered, refused, away }: Pick<BalancerState, 'registered' | 'refused' | 'away'>,
+    { registered, rejected, away }: Pick<BalancerState, 'registered' | 'rejected' | 'away'>,
     current: HaproxyState | undefined,
     routeMap: RouteMap | undefined,
   ): BalancerState {
@@ -286,7 +286,7 @@ export class Reconciler {
     });
     return {
       registered,
-      refused,
+      rejected,
       desired,
       routing,
       away: withoutTaken(away, routing.routeMap),
@@ -356,15 +356,15 @@ function backendOf(member: Member): Backend[] {
 function problemOf(
   failures: ReadonlyMap<Step, Error>,
   isFresh: boolean,
-): Pick<BalancerState, 'problem' | 'refusedSteps'> {
+): Pick<BalancerState, 'problem' | 'rejectedSteps'> {
   const [first] = failures.values();
   // A step that was planned from the cached state may be rejected only because that state is stale.
-  const refused = [...failures].filter(
+  const rejected = [...failures].filter(
     ([step, error]) => isFresh && isInFile(step) && isBalancerError(error, 'STEP_REFUSED'),
   );
   return {
     ...(first && { problem: first.message }),
-    ...(refused.length > 0 && { refusedSteps: refused.map(([step]) => describe(step)) }),
+    ...(rejected.length > 0 && { rejectedSteps: rejected.map(([step]) => describe(step)) }),
   };
 }
 

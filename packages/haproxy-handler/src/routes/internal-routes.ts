@@ -22,18 +22,18 @@ interface Rejection {
 }
 
 /** Decides which services get `@internal`. Any number of them can have it, and it leads nowhere in the route map. */
-export function internalRouting(input: Input): { granted: string[]; refused: Rejection[] } {
+export function internalRouting(input: Input): { granted: string[]; rejected: Rejection[] } {
   const { servers, away, reservedPorts, unavailable, configured } = input;
   const ports = internalPorts(servers, reservedPorts);
   const isInternal = ({ routes }: { routes: readonly ServiceRoute[] }) =>
     routes.some(({ route }) => route === INTERNAL_ROUTE);
   const granted = away.filter(isInternal).map(({ service }) => service);
-  const refused: Rejection[] = [];
+  const rejected: Rejection[] = [];
   for (const [backend, own] of byBackend(servers)) {
     if (!own.some(isInternal)) continue;
     const service = serviceOf(backend);
     const reject = (reason: string) =>
-      refused.push({ service, route: INTERNAL_ROUTE, reason, nodes: own.map(({ name }) => name) });
+      rejected.push({ service, route: INTERNAL_ROUTE, reason, nodes: own.map(({ name }) => name) });
     const problem = reservedPorts
       ? (unavailable.get(backend) ?? unavailable.get(internalPortName(WEB_PORT)))
       : 'needs ROLLCALL_SERVICE_NAMES, which is off on this balancer';
@@ -47,5 +47,5 @@ export function internalRouting(input: Input): { granted: string[]; refused: Rej
     if (closed)
       reject(`cannot use port ${closed.port}, which is taken on the balancer; call http://${service}/`);
   }
-  return { granted, refused };
+  return { granted, rejected };
 }

@@ -40,7 +40,7 @@ it('each service gets what it requests, by host, path and port', () => {
     node('s2', 'shop', ['shop.example.com 5', '/shop 5', 'api.example.com/v1 5']),
     node('s3', 'db', ['tcp:5432 5']),
   ];
-  const { routeMap, granted, refused } = routing(servers);
+  const { routeMap, granted, rejected } = routing(servers);
   expect(Object.fromEntries(routeMap)).toEqual({
     '/': 'web',
     'shop.example.com/': 'shop',
@@ -53,7 +53,7 @@ it('each service gets what it requests, by host, path and port', () => {
     shop: ['/shop', 'api.example.com/v1', 'shop.example.com'],
     web: ['/'],
   });
-  expect(refused).toEqual([]);
+  expect(rejected).toEqual([]);
 });
 
 describe('when two services request the same route', () => {
@@ -61,9 +61,9 @@ describe('when two services request the same route', () => {
   const younger = node('s2', 'shop', ['/ 4', '/b 4']);
 
   it('the earlier service gets it, and the other keeps its remaining routes', () => {
-    const { routeMap, refused } = routing([younger, older]);
+    const { routeMap, rejected } = routing([younger, older]);
     expect(Object.fromEntries(routeMap)).toEqual({ '/': 'web', '/a/': 'web', '/b/': 'shop' });
-    expect(refused).toEqual([
+    expect(rejected).toEqual([
       {
         service: 'shop',
         route: '/',
@@ -74,9 +74,9 @@ describe('when two services request the same route', () => {
     ]);
   });
   it('the first by name gets it if both requested it at the same time', () => {
-    const { routeMap, refused } = routing([older, node('s2', 'shop', ['/ 3'])]);
+    const { routeMap, rejected } = routing([older, node('s2', 'shop', ['/ 3'])]);
     expect(routeMap.get('/')).toBe('shop');
-    expect(refused).toMatchObject([{ reason: 'belongs to shop, which requested it at the same time' }]);
+    expect(rejected).toMatchObject([{ reason: 'belongs to shop, which requested it at the same time' }]);
   });
   it('the earliest time of its nodes counts', () => {
     expect(routesOf([older, younger, node('s3', 'shop', ['/ 1'])])['/']).toBe('shop');
@@ -85,9 +85,9 @@ describe('when two services request the same route', () => {
     ['is drained', { mode: 'maint' }, {}],
     ['has failed, and HAProxy does not reach it', { failedSince: 1 }, { isUp: s1Is(false) }],
   ])('one whose last node %s loses it, without a rejection', (_, more, input) => {
-    const { routeMap, refused } = routing([{ ...older, ...more }, younger], input);
+    const { routeMap, rejected } = routing([{ ...older, ...more }, younger], input);
     expect(Object.fromEntries(routeMap)).toEqual({ '/': 'shop', '/a/': 'web', '/b/': 'shop' });
-    expect(refused).toEqual([]);
+    expect(rejected).toEqual([]);
   });
   it.each<[string, Partial<RegisteredServer>, Partial<RoutingInput>]>([
     ["HAProxy's check finds down for the moment", {}, { isUp: s1Is(false) }],
@@ -101,9 +101,9 @@ describe('when two services request the same route', () => {
     ['is drained', { mode: 'maint' }, {}],
   ])('a node that %s does not count while others of its service are there', (_, more, input) => {
     const comesBack = node('s3', 'web', ['/ 9', '/a 9']);
-    const { routeMap, refused } = routing([{ ...older, ...more }, comesBack, younger], input);
+    const { routeMap, rejected } = routing([{ ...older, ...more }, comesBack, younger], input);
     expect(routeMap.get('/')).toBe('shop');
-    expect(refused).toMatchObject([{ service: 'web', route: '/', nodes: ['s1', 's3'] }]);
+    expect(rejected).toMatchObject([{ service: 'web', route: '/', nodes: ['s1', 's3'] }]);
   });
   it('a draining node counts for the service that has the route, as others may not know its time yet', () => {
     const successor = node('s3', 'web', ['/ 9']);
@@ -116,17 +116,17 @@ describe('when two services request the same route', () => {
     expect(routesOf([...failed, younger], { isUp: s1Is(false) })['/']).toBe('shop');
   });
   it('an older service that returns waits until HAProxy has a backend for it', () => {
-    const { routeMap, refused } = routing([older, younger], { configured: new Set(['shop']) });
+    const { routeMap, rejected } = routing([older, younger], { configured: new Set(['shop']) });
     expect(Object.fromEntries(routeMap)).toEqual({ '/': 'shop', '/b/': 'shop' });
-    expect(refused).toEqual([]);
+    expect(rejected).toEqual([]);
   });
 });
 
 describe('no service gets', () => {
   it.each([80, 1936, 7946, 7373])("the balancer's own port %d", (port) => {
-    const { routeMap, refused } = routing([node('s1', 'db', [`tcp:${port} 1`, 'tcp:5432 1'])]);
+    const { routeMap, rejected } = routing([node('s1', 'db', [`tcp:${port} 1`, 'tcp:5432 1'])]);
     expect([...routeMap]).toEqual([['tcp:5432', 'tcp:db']]);
-    expect(refused).toEqual([
+    expect(rejected).toEqual([
       {
         service: 'db',
         route: `tcp:${port}`,
@@ -141,9 +141,9 @@ describe('no service gets', () => {
       ['*:5432', 'is unavailable: in use'],
       ['shop', 'is not supported by /own.hbs'],
     ]);
-    const { routeMap, refused } = routing(servers, { unavailable });
+    const { routeMap, rejected } = routing(servers, { unavailable });
     expect([...routeMap.keys()]).toEqual(['tcp:5433']);
-    expect(refused.map(({ route, reason }) => `${route} ${reason}`)).toEqual([
+    expect(rejected.map(({ route, reason }) => `${route} ${reason}`)).toEqual([
       'tcp:5432 is unavailable: in use',
       '/shop is not supported by /own.hbs',
     ]);

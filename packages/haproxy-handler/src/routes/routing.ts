@@ -53,7 +53,7 @@ export interface Routing {
   readonly routeMap: RouteMap;
   /** The routes of each service, both sorted. */
   readonly granted: ReadonlyMap<string, readonly Route[]>;
-  readonly refused: readonly (RefusedRoute & { readonly nodes: readonly string[] })[];
+  readonly rejected: readonly (RefusedRoute & { readonly nodes: readonly string[] })[];
   /** By service. */
   readonly settings: ReadonlyMap<string, ParsedSettings>;
 }
@@ -89,11 +89,11 @@ export function routingOf(input: RoutingInput): Routing {
   const granted = new Map(services.map(({ service }): [string, Route[]] => [service, []]));
   const entries: [string, string][] = [];
   const routes = new Map<string, Route[]>();
-  const refused: Routing['refused'][number][] = [];
+  const rejected: Routing['rejected'][number][] = [];
   const lost = lostPorts(services);
   for (const [route, contenders] of contendersByRoute(input)) {
     const reject = ({ backend, nodes }: Contender, reason: string, heldBy?: string) =>
-      refused.push({ service: serviceOf(backend), route, reason, ...(heldBy && { heldBy }), nodes });
+      rejected.push({ service: serviceOf(backend), route, reason, ...(heldBy && { heldBy }), nodes });
     const possible = contenders.filter((contender) => {
       const reason = whyImpossible(route, contender, input, lost);
       if (reason !== undefined) reject(contender, reason);
@@ -113,7 +113,7 @@ export function routingOf(input: RoutingInput): Routing {
   }
   const internal = internalRouting(input);
   for (const service of internal.granted) granted.get(service)?.push(INTERNAL_ROUTE);
-  refused.push(...internal.refused);
+  rejected.push(...internal.rejected);
   if (input.reservedPorts) entries.push(...nameEntries(services));
   for (const own of granted.values()) own.sort();
   if (entries.some(([key]) => key.startsWith('*.'))) entries.push([WILDCARDS_KEY, 'wildcards']);
@@ -128,7 +128,7 @@ export function routingOf(input: RoutingInput): Routing {
   return {
     routeMap: new Map([...entries, ...extra, ...hung, ...deploying.map(releaseEntry)].sort(byKey)),
     granted: new Map([...granted].sort(byKey)),
-    refused: refused.sort((a, b) => (`${a.service} ${a.route}` < `${b.service} ${b.route}` ? -1 : 1)),
+    rejected: rejected.sort((a, b) => (`${a.service} ${a.route}` < `${b.service} ${b.route}` ? -1 : 1)),
     settings: new Map([...settings].map(([backend, each]) => [serviceOf(backend), each])),
   };
 }

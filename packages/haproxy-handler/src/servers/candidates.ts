@@ -42,16 +42,16 @@ export function candidatesOf(
 ): {
   candidates: readonly Candidate[];
   byEndpoint: ReadonlyMap<string, Candidate>;
-  refused: RefusedNode[];
+  rejected: RefusedNode[];
 } {
-  const refused: RefusedNode[] = [];
+  const rejected: RefusedNode[] = [];
   const ownAddress = members.find(({ name }) => name === self.name)?.address;
   const byEndpoint = new Map<string, Candidate>();
   const contested = new Map<string, Candidate[]>();
   for (const member of members) {
     if (member.status !== 'alive') continue;
     if ('refused' in member) {
-      refused.push({ name: member.name, reason: member.refused });
+      rejected.push({ name: member.name, reason: member.refused });
       continue;
     }
     const candidate = candidateOf(member);
@@ -59,7 +59,7 @@ export function candidatesOf(
     const { name, endpoint } = candidate;
     const holder = byEndpoint.get(endpoint);
     if (isOwnPort(candidate, ownAddress, self.ports))
-      refused.push({ name, reason: `${endpoint} is one of the balancer's own ports` });
+      rejected.push({ name, reason: `${endpoint} is one of the balancer's own ports` });
     else if (holder) contested.set(endpoint, [...(contested.get(endpoint) ?? [holder]), candidate]);
     else byEndpoint.set(endpoint, candidate);
   }
@@ -69,14 +69,14 @@ export function candidatesOf(
     byEndpoint.set(endpoint, holder);
     for (const { name, address, tags } of others) {
       const isReused = isAddressReused({ ...tags, address }, { ...holder.tags, address: holder.address });
-      refused.push({
+      rejected.push({
         name,
         reason: `${endpoint} belongs to ${holder.name}`,
         ...(isReused && { isAddressReused: true }),
       });
     }
   }
-  return { candidates: [...byEndpoint.values()], byEndpoint, refused };
+  return { candidates: [...byEndpoint.values()], byEndpoint, rejected };
 }
 
 /** Cached by identity, because an unchanged member is the same object in every view. */

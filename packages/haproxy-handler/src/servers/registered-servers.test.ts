@@ -58,7 +58,7 @@ describe('a server is added', () => {
     ['has left', backend('s1', { status: 'left' })],
     ['has failed', backend('s1', { status: 'failed' })],
     ['is no backend', { ...balancerMember, name: 's1' }],
-    ['is refused', { name: 's1', address: '10.0.0.1', status: 'alive', refused: 'x' } as const],
+    ['is rejected', { name: 's1', address: '10.0.0.1', status: 'alive', refused: 'x' } as const],
   ])('not for a node that %s', (_, member) => {
     expect(names(register({ view: viewOf(member) }))).toEqual([]);
   });
@@ -185,7 +185,7 @@ describe('a failed node', () => {
     const successor = backend('s4', { address: '10.0.0.1' });
     const next = register({ previous, view: viewOf(...view.members.slice(1), successor) });
     expect(names(next)).toEqual(['s2', 's3', 's4']);
-    expect(next.refused).toEqual([]);
+    expect(next.rejected).toEqual([]);
   });
 });
 
@@ -218,7 +218,7 @@ describe('rejects, without affecting the others,', () => {
     const view = viewOf(backend('s1', { address: '10.0.0.7' }), backend('s2', { address: '10.0.0.7' }));
     const next = register({ previous, view });
     expect(names(next)).toEqual(['s2']);
-    expect(next.refused).toEqual([{ name: 's1', reason: '10.0.0.7:3000 belongs to s2' }]);
+    expect(next.rejected).toEqual([{ name: 's1', reason: '10.0.0.7:3000 belongs to s2' }]);
   });
   it.each([
     ['its own address', '10.0.0.100', 80],
@@ -228,11 +228,11 @@ describe('rejects, without affecting the others,', () => {
   ])("nodes at a port of the balancer's own, by %s", (_, address, port) => {
     const next = register({ view: viewOf(backend('s1', { address, port }), backend('s2')) });
     expect(names(next)).toEqual(['s2']);
-    expect(next.refused[0]?.reason).toContain("the balancer's own ports");
+    expect(next.rejected[0]?.reason).toContain("the balancer's own ports");
   });
   it('members whose tags are rejected', () => {
     const view = viewOf({ name: 's1', address: '10.0.0.1', status: 'alive', refused: 'tag port: no' });
-    expect(register({ view }).refused).toEqual([{ name: 's1', reason: 'tag port: no' }]);
+    expect(register({ view }).rejected).toEqual([{ name: 's1', reason: 'tag port: no' }]);
   });
 });
 

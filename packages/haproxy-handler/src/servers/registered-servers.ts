@@ -26,7 +26,7 @@ export interface RegistrationInput {
 export interface Registration {
   /** Sorted by name. */
   readonly servers: readonly RegisteredServer[];
-  readonly refused: readonly RefusedNode[];
+  readonly rejected: readonly RefusedNode[];
   /** Nodes that lost their server, and the reason. */
   readonly removed: readonly { readonly name: string; readonly cause: string }[];
 }
@@ -51,9 +51,9 @@ type Verdict =
 export function registerServers(input: RegistrationInput): Registration {
   const { previous, view, drains, now, isUp } = input;
   if (!view || view.members.length === 0) {
-    return { servers: previous.map((server) => withDrain(server, drains)), refused: [], removed: [] };
+    return { servers: previous.map((server) => withDrain(server, drains)), rejected: [], removed: [] };
   }
-  const { candidates, byEndpoint, refused } = candidatesOf(view, previous, input.self, isUp);
+  const { candidates, byEndpoint, rejected } = candidatesOf(view, previous, input.self, isUp);
 
   // Built lazily, because only servers that are no longer candidates need it, and usually there are none.
   let members: ReadonlyMap<string, Member> | undefined;
@@ -109,7 +109,7 @@ export function registerServers(input: RegistrationInput): Registration {
     removed.push(...judged.removed);
   }
   servers.sort(byName);
-  return { servers, refused, removed };
+  return { servers, rejected, removed };
 }
 
 /**

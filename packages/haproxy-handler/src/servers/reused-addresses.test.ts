@@ -13,8 +13,8 @@ it.each([
     backend('s1', { address, identityPort: 7846 }),
     backend('s2', { address, identityPort }),
   );
-  const { refused } = candidatesOf(view, [], { name: 'ha', ports: [] }, () => undefined);
-  expect(refused.map(({ name, isAddressReused }) => [name, isAddressReused])).toEqual([['s2', expected]]);
+  const { rejected } = candidatesOf(view, [], { name: 'ha', ports: [] }, () => undefined);
+  expect(rejected.map(({ name, isAddressReused }) => [name, isAddressReused])).toEqual([['s2', expected]]);
 });
 
 it('finds the servers whose address a newer node has taken over', () => {

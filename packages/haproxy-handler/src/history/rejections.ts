@@ -11,7 +11,7 @@ interface Known {
 }
 
 /** Tracks rejections that persist, and reports each one once per node. */
-export class LastingRefusals<T extends { readonly nodes: readonly string[] }> {
+export class LastingRejections<T extends { readonly nodes: readonly string[] }> {
   #known = new Map<string, Known>();
 
   /**
@@ -19,18 +19,18 @@ export class LastingRefusals<T extends { readonly nodes: readonly string[] }> {
    * @returns those to report, each with its unreported `nodes`; `isNew` is false if it has already been
    *   reported for other nodes
    */
-  update(rejections: readonly T[], now: number): { refusal: T; nodes: string[]; isNew: boolean }[] {
+  update(rejections: readonly T[], now: number): { rejection: T; nodes: string[]; isNew: boolean }[] {
     const before = this.#known;
     this.#known = new Map();
-    return rejections.flatMap((refusal) => {
-      const key = JSON.stringify({ ...refusal, nodes: undefined });
+    return rejections.flatMap((rejection) => {
+      const key = JSON.stringify({ ...rejection, nodes: undefined });
       const known = before.get(key) ?? { since: now, reported: new Set() };
       this.#known.set(key, known);
       if (now - known.since < LASTING_MS) return [];
       const isNew = known.reported.size === 0;
-      const nodes = refusal.nodes.filter((node) => !known.reported.has(node));
+      const nodes = rejection.nodes.filter((node) => !known.reported.has(node));
       for (const node of nodes) known.reported.add(node);
-      return nodes.length === 0 ? [] : [{ refusal, nodes, isNew }];
+      return nodes.length === 0 ? [] : [{ rejection, nodes, isNew }];
     });
   }
 }

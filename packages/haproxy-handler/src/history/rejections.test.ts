@@ -1,12 +1,12 @@
 import { beforeEach, expect, it } from 'vitest';
-import { LastingRefusals } from './refusals.ts';
+import { LastingRejections } from './rejections.ts';
 
-let refusals: LastingRefusals<{ reason: string; nodes: string[] }>;
+let rejections: LastingRejections<{ reason: string; nodes: string[] }>;
 beforeEach(() => {
-  refusals = new LastingRefusals();
+  rejections = new LastingRejections();
 });
 const due = (nodes: string[], now: number) =>
-  refusals
+  rejections
     .update(nodes.length > 0 ? [{ reason: 'is held by web', nodes }] : [], now)
     .map(({ nodes, isNew }) => ({ nodes, isNew }));
 
