@@ -5,6 +5,7 @@ import type { BuildOptions, OutputFile, Plugin } from 'esbuild';
 import { ImageBuilderError } from './errors.ts';
 import { readPackageJson } from './image-project.ts';
 import { leanDockerClient } from './lean-docker-client.ts';
+import { leanYargs } from './lean-yargs.ts';
 
 type Files = Map<string, ContextFile>;
 
@@ -49,7 +50,7 @@ export async function bundleProgram(directory: string): Promise<Files> {
     (path) => basename(path) === 'main.js',
   );
   return await bundle(entryPoints, [], '.', {
-    plugins: [plainBuiltins, leanDockerClient],
+    plugins: [plainBuiltins, leanDockerClient, leanYargs],
     chunkNames: '[name]-[hash]',
     // CommonJS dependencies use `__dirname`, which ES modules lack.
     define: { __dirname: 'programDirectory' },

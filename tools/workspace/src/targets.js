@@ -101,7 +101,7 @@ function buildCommand(root) {
     inputs: [
       ...inputs,
       '^production',
-      '{workspaceRoot}/tools/image-builder/src/{bundle,lean-docker-client,program}.ts',
+      '{workspaceRoot}/tools/image-builder/src/{bundle,lean-docker-client,lean-yargs,program}.ts',
     ],
     outputs: [...outputs, '{projectRoot}/dist/program'],
     dependsOn: [

@@ -57,6 +57,8 @@ export async function parseCommandLine(
     // The help is handled above. Declaring the option here makes the shell complete it.
     .help(false)
     .option('help', { alias: 'h', type: 'boolean', describe: 'Show help' })
+    // yargs lays out its own help after every command, and wrapping it is most of that work.
+    .wrap(null)
     .version(VERSION)
     .strict()
     .demandCommand(1, 'a command is missing')
