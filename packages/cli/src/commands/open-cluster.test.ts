@@ -58,7 +58,8 @@ describe("an engine with the cluster's tasks", () => {
   });
 
   it.each([
-    [{ ...outside, LocalNodeState: 'pending' }, 'its Swarm state is "pending"', 'docker node ls'],
+    [leaderless, 'does not have a leader', '--force-new-cluster'],
+    [{ ...outside, LocalNodeState: 'pending' }, 'its Swarm state is "pending"', 'If this engine is a worker'],
     [
       { ...outside, LocalNodeState: 'locked', Error: 'Swarm is encrypted' },
       'encrypted',

@@ -6,11 +6,6 @@ import type { Engine } from '../engine.ts';
 import { SwarmApi, type SwarmIdentity } from './api.ts';
 import { SwarmEngine } from './swarm-engine.ts';
 
-const QUORUM_ADVICE = [
-  'A Swarm needs more than half of its managers. Start or reconnect them, and try again when `docker node ls` works.',
-  'If they are permanently lost, run `docker swarm init --force-new-cluster` on the remaining manager.',
-];
-
 /**
  * Returns the view of a Swarm from its manager.
  *
@@ -39,8 +34,9 @@ export async function connectToSwarm(
 export function requireReadableSwarm(
   engine: Engine,
   cluster: string,
-  { id, isManager, state, error }: SwarmIdentity,
+  identity: SwarmIdentity,
 ): asserts engine is DockerEngine {
+  const { id, isManager, state, error } = identity;
   if (isManager && error === '' && engine instanceof DockerEngine) return;
   if (error === '' && ['active', 'inactive'].includes(state)) {
     throw new CliError('SWARM_UNFIT', `the engine at ${engine.host} is not the manager of a Swarm`, {
@@ -49,9 +45,18 @@ export function requireReadableSwarm(
   }
   const why = error.replace(/\.$/, '') || `its Swarm state is "${state}"`;
   const message = `the engine at ${engine.host} cannot read the Swarm of the cluster "${cluster}": ${why}`;
-  throw new CliError('ENGINE_FAILED', message, {
-    advice: state === 'locked' ? 'Run `docker swarm unlock` there, and then try again.' : QUORUM_ADVICE,
-  });
+  throw new CliError('ENGINE_FAILED', message, { advice: recoveryAdvice(identity) });
+}
+
+function recoveryAdvice({ isManager, state }: SwarmIdentity): string[] {
+  if (state === 'locked') return ['Run `docker swarm unlock` there, and then try again.'];
+  return [
+    'A Swarm needs more than half of its managers. Start or reconnect them, and try again when `docker node ls` works on one.',
+    // An engine that has not rejoined its Swarm does not report whether it is a manager.
+    isManager
+      ? 'If they are permanently lost, run `docker swarm init --force-new-cluster` on the remaining manager.'
+      : 'If this engine is a worker, set x-rollcall.host to the manager.',
+  ];
 }
 
 export async function swarmIdentity(engine: Engine): Promise<SwarmIdentity> {
