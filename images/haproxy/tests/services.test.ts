@@ -256,6 +256,7 @@ it('with a template for web only, web is served and the routes of all others are
 it('a service without nodes keeps its route, which responds with 503', async () => {
   await stop('w1');
   await until('503', () => hostOf(get('/')), { accept: (response) => response === 'status 503' });
+  expect((await get('/')).text()).toContain('temporarily unavailable');
   expect(await hostOf(get('/shop'))).toBe('shop3');
   await until('the service in the status', () => balancerStatus(ha), {
     accept: ({ services }) =>

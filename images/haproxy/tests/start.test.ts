@@ -37,7 +37,9 @@ it("a new balancer takes no request before it knows the cluster's services", asy
   expect(responses).toEqual(Object.values(hosts).map((node) => expect.stringContaining(`"host":"${node}"`)));
 });
 
-it('a balancer whose agent does not start still responds', async () => {
+it('a balancer whose agent does not start still responds, and reports that no route matches', async () => {
   const alone = await balancerAfter('ha3', 'exec sleep 1000');
-  expect((await until('any response', () => alone.get())).status).toBe(503);
+  const response = await until('any response', () => alone.get());
+  expect(response.status).toBe(503);
+  expect(response.text()).toContain('No service is available at this address.');
 });
