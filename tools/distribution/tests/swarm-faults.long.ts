@@ -370,20 +370,31 @@ test('with three managers, the first is cut off and returns at the cost of its r
 
 test('a database whose host boots without a Swarm leader stays stopped, and ps explains how to start it', async () => {
   await useThreeManagers();
+  const starts = await app.succeed('exec db -- cat /data/starts');
   // The others are only paused, because containers that restart together may swap addresses.
   const others = [two, three].map(({ engine }) => engine.container);
   await Promise.all(others.map((each) => each.pause()));
-  await one.engine.container.kill();
-  await one.engine.container.start();
-  await until('Docker to give up on the database', async () => {
-    const id = await one.docker('ps', '--all', '--quiet', '--filter', `volume=${app.name}_data`);
-    return (await one.docker('inspect', '--format', '{{.State.Error}}', id)) !== '';
-  }).finally(() => Promise.all(others.map((each) => each.unpause())));
+  try {
+    await one.engine.container.kill();
+    await one.engine.container.start();
+    await until('Docker to give up on the database', async () => {
+      const id = await one.docker('ps', '--all', '--quiet', '--filter', `volume=${app.name}_data`);
+      return (await one.docker('inspect', '--format', '{{.State.Error}}', id)) !== '';
+    });
+    const containers = await one.docker('ps', '--all', '--quiet');
+    for (const command of ['ps', 'up', 'deploy', 'down'])
+      expect(await app.run(command)).toMatch(
+        /cannot read the Swarm .*ENGINE_FAILED.*half of its managers.*exit 1/s,
+      );
+    expect(await one.docker('ps', '--all', '--quiet')).toBe(containers);
+  } finally {
+    await Promise.all(others.map((each) => each.unpause()));
+  }
   await untilManagers(3, one);
   await untilAllServe();
   expect(await app.succeed('ps')).toMatch(/Docker could not start it: .*retry with `rollcall restart db`/);
   await app.succeed('restart db');
-  expect(await app.succeed('exec db -- cat /data/starts')).toBe(`${'start\n'.repeat(4)}exit 0\n`);
+  expect(await app.succeed('exec db -- cat /data/starts')).toBe(`start\n${starts}`);
   await app.succeed('deploy');
 });
 
