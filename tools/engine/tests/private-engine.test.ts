@@ -174,6 +174,16 @@ describe.skipIf(!canRunPrivateEngines)('a private engine', () => {
     expect(await findImage(engine, nodeImage)).toBeDefined();
   });
 
+  test("keeps its gateway's MAC address while containers come and go", async () => {
+    const engine = await start();
+    const macAddress = () => readFileSync(`/sys/class/net/${identity.bridge}/address`, 'utf8');
+    const before = macAddress();
+    const container = await runNode(engine, forever);
+    const during = macAddress();
+    await container.remove({ force: true });
+    expect([during, macAddress()]).toEqual([before, before]);
+  });
+
   test('has networks whose containers reach each other and other machines, and publish ports', async () => {
     const engine = await start();
     const network = await engine.docker.createNetwork({ Name: 'inner' });

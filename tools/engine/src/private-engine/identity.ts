@@ -26,6 +26,8 @@ export interface Identity {
   socket: string;
   /** The name of the default bridge; interface names have at most 15 bytes. */
   bridge: string;
+  /** The default bridge's locally administered MAC address. */
+  macAddress: string;
   /** The iptables chains' name. */
   chain: string;
 }
@@ -50,6 +52,7 @@ export function identityOf(workspace: string): Identity {
     pidFile: join(runDirectory, 'dockerd.pid'),
     socket: join(runDirectory, 'docker.sock'),
     bridge: `rc-${id}`,
+    macAddress: `02:00${id.replaceAll(/../g, ':$&')}`,
     chain: `ROLLCALL-${id}`,
   };
 }

@@ -47,7 +47,9 @@ export async function installNetwork(identity: Identity, pool: string): Promise<
     });
   });
   if ((await run('ip', ['link', 'show', identity.bridge])).code !== 0) {
-    await must('ip', ['link', 'add', identity.bridge, 'type', 'bridge']);
+    // Without its own MAC address, a bridge borrows that of a port. When that port's container exits, the other
+    // containers cannot reach their gateway until their ARP entries expire, which takes up to a minute.
+    await must('ip', ['link', 'add', identity.bridge, 'address', identity.macAddress, 'type', 'bridge']);
   }
   await must('ip', ['address', 'replace', bridgeAddress(pool), 'dev', identity.bridge]);
   await must('ip', ['link', 'set', identity.bridge, 'up']);
