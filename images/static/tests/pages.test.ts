@@ -120,7 +120,7 @@ it('is not ready without a page at /, and reports the reason', async () => {
     accept: ({ problem }) => problem?.includes('GET / responded with') === true,
   });
   expect(status).toMatchObject({
-    problem: expect.stringMatching(/the app is not ready: GET \/ responded with 40[34]$/),
+    problem: expect.stringMatching(/the app is not ready: GET \/ responded with 40[34] on port \d+$/),
     roleStatus: { state: 'starting' },
   });
 });

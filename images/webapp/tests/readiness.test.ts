@@ -31,7 +31,7 @@ async function untilState(node: TestContainer, expected: object): Promise<void> 
 
 it("runs the user's app in /app, and announces it as ready only while it passes its check", async () => {
   const node = await ownApp({ ROLLCALL_CHECK: '/up' });
-  const problem = 'the app is not ready: GET /up responded with 503';
+  const problem = 'the app is not ready: GET /up responded with 503 on port 4000';
   await untilState(node, { problem, roleStatus: { port: 4000, state: 'starting' } });
   await node.exec(['touch', '/tmp/ready']);
   await untilState(node, { roleStatus: { state: 'ready', app: { ready: true } } });

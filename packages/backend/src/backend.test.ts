@@ -124,7 +124,7 @@ it('announces that the app is no longer ready, and reports why', async () => {
   await hasSent('ready', 'spread to ha');
   status = 503;
   await hasSent('ready', 'spread to ha', 'starting', 'spread to ha');
-  const lastProblem = 'GET / responded with 503';
+  const lastProblem = `GET / responded with 503 on port ${port}`;
   expect(backend.status()).toMatchObject({ state: 'starting', app: { ready: false, lastProblem } });
   expect(problems.at(-1)).toBe(`the app is not ready: ${lastProblem}`);
 });

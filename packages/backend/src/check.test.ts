@@ -47,7 +47,7 @@ describe('an HTTP check', () => {
     const port = await app((_, response) => response.writeHead(status).end());
     expect(await checkApp({ by: 'http', path: '/up?deep=1' }, port, never)).toEqual({
       passed: false,
-      problem: `GET /up?deep=1 responded with ${status}`,
+      problem: `GET /up?deep=1 responded with ${status} on port ${port}`,
       refused: false,
     });
   });
@@ -120,9 +120,10 @@ describe.each(['http', 'h2c'] as const)('an %s check that is redirected to HTTPS
   const check = { ...home, protocol };
 
   it.each([500, 503])('fails with %i behind the redirect', async (status) => {
-    expect(await checkApp(check, await forcingHttps(status), never)).toEqual({
+    const port = await forcingHttps(status);
+    expect(await checkApp(check, port, never)).toEqual({
       passed: false,
-      problem: `GET / responded with ${status} after its redirect to HTTPS`,
+      problem: `GET / responded with ${status} on port ${port} after its redirect to HTTPS`,
       refused: false,
     });
   });
@@ -195,7 +196,7 @@ describe('the check of a node', () => {
   it('fails when the app responds with an error, without a second check elsewhere', async () => {
     const port = await app((_, response) => response.writeHead(500).end(), '0.0.0.0');
     expect(await checkNode({ ...starting, port }, never)).toMatchObject({
-      problem: 'GET / responded with 500',
+      problem: `GET / responded with 500 on port ${port}`,
     });
   });
 });

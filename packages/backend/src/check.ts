@@ -129,7 +129,7 @@ async function checkHttp(check: HttpCheck, at: Endpoint, signal: AbortSignal): P
   const isWanted = ({ status }: CheckResponse) => status >= wanted.least && status <= wanted.most;
   const rejected = ({ status }: CheckResponse, where = ''): FailedCheck => ({
     passed: false,
-    problem: `${method} ${path} responded with ${status}${where}`,
+    problem: `${method} ${path} responded with ${status} on port ${at.port}${where}`,
     refused: false,
   });
 
