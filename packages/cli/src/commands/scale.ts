@@ -15,7 +15,7 @@ export const scale = defineCommand({
     'New nodes are copies of the newest node. Scaling down first removes nodes that serve no requests, ' +
       'then drains those with the highest numbers; on several hosts, Swarm chooses. ' +
       "Their volumes are kept. At 0 nodes, a stopped placeholder container keeps the service's image, " +
-      'environment and volumes.',
+      'environment and volumes, and requests wait for a new node before they get status 503.',
     'If a Compose file defines the service, the next `rollcall deploy` restores the number of nodes in that file.',
   ],
   options: {
@@ -27,7 +27,7 @@ export const scale = defineCommand({
   examples: [
     ['Run five nodes', 'rollcall scale 5'],
     ['Scale another service', 'rollcall scale 5 --service shop'],
-    ['Stop all nodes; the balancers respond with 503', 'rollcall scale 0'],
+    ['Stop all nodes', 'rollcall scale 0'],
   ],
   locks: true,
   async run(values, host) {
