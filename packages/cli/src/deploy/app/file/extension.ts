@@ -74,6 +74,7 @@ const swarm = v.lazy((value) =>
 export const clusterExtension = mapping(
   {
     host: engineHost,
+    protect: boolean,
     swarm,
     https: boolean,
     http: port,
