@@ -11,6 +11,7 @@ import type { ImageConfig } from '../model/image-config.ts';
 import { CLUSTER_LABEL } from '../model/labels.ts';
 import { HOLDER_SOCKETS } from '../model/mounts.ts';
 import { balancerName, STAND_IN } from '../model/names.ts';
+import { boundAddresses } from '../model/networks.ts';
 import {
   addressOf,
   HELD_PORTS_LABEL,
@@ -120,7 +121,7 @@ function bindings(ports: Ports) {
   return Object.fromEntries(
     Object.entries(ports).map(([target, { address, port }]) => [
       target,
-      [{ HostIp: address, HostPort: String(port) }],
+      boundAddresses(address).map((HostIp) => ({ HostIp, HostPort: String(port) })),
     ]),
   );
 }

@@ -34,6 +34,7 @@ import type {
   StdoutOptions,
 } from './engine.ts';
 import { engineError, isNotRunning } from './engine-error.ts';
+import { type HostIpv6, readHostIpv6 } from './host-ipv6.ts';
 import { asContainer, asHealth, asLife, disposableVolumes } from './inspection.ts';
 import { statPath } from './path-stat.ts';
 import { parsePlatform } from './platform.ts';
@@ -104,6 +105,13 @@ export class DockerEngine extends DockerImageStore implements Engine {
     } finally {
       await this.remove(container.id);
     }
+  }
+
+  async hostIpv6(imageId: string): Promise<HostIpv6> {
+    return await this.ask(
+      "read its host's IPv6 configuration for `bind: all`",
+      readHostIpv6(this.docker, imageId),
+    );
   }
 
   async networkUsers(id: string): Promise<string[]> {

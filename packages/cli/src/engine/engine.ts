@@ -2,6 +2,7 @@ import type { DockerVariables, ExecConnection } from '@rollcall/docker';
 import type { ContainerState, DesiredContainer, Environment, HostPort } from '../model/container.ts';
 import type { EngineContainer } from '../model/engine-container.ts';
 import type { Mount } from '../model/mounts.ts';
+import type { HostIpv6 } from './host-ipv6.ts';
 import type { ImageStore } from './image-store.ts';
 import type { Processes } from './processes.ts';
 import type { VolumeStore } from './volume-store.ts';
@@ -114,6 +115,8 @@ export interface Engine extends ImageStore {
   processors(): Promise<number>;
   /** Whether ports can be published at an address; tries it with a temporary container. */
   canPublishAt(address: string, imageId: string): Promise<boolean>;
+  /** Reads the host's IPv6 configuration with a temporary container of an image that has the runtime. */
+  hostIpv6(imageId: string): Promise<HostIpv6>;
   /** Returns the names of the running containers in a network. */
   networkUsers(id: string): Promise<string[]>;
   /** @param ipv6Subnet makes the network dual-stack */

@@ -22,6 +22,19 @@ export function extraNetworks(
   return [...new Set([...(spec.networks ?? []), ...byHand])].filter((each) => each !== cluster);
 }
 
+/** The value of `bind` for all IPv4 and all IPv6 addresses. Labels and socket names use it like an address. */
+export const DUAL_STACK = 'all';
+
+/** The IP addresses that a value of `bind` stands for. */
+export function boundAddresses(bind: string): string[] {
+  return bind === DUAL_STACK ? ['0.0.0.0', '::'] : [bind];
+}
+
+/** Parses an IP address, or `all`. */
+export function parseBind(text: string): string | undefined {
+  return text.trim().toLowerCase() === DUAL_STACK ? DUAL_STACK : parseAddress(text);
+}
+
 /** Whether only clients on the host itself can reach an address. */
 export function isLoopback(address: string): boolean {
   return address.startsWith('127.') || address === '::1';
@@ -39,7 +52,7 @@ export function ipv6NetworkName(cluster: string): string {
 }
 
 export function acceptsRemoteIpv6({ bind }: Published): boolean {
-  return isIPv6(bind) && !isLoopback(bind);
+  return boundAddresses(bind).some((address) => isIPv6(address) && !isLoopback(address));
 }
 
 /** Adds the IPv6 network to the spec of a balancer that needs it. */

@@ -3,7 +3,7 @@
 import { isIP } from 'node:net';
 import type { Overview } from '../cluster/overview/overview.ts';
 import type { Published } from '../model/container.ts';
-import { isLoopback } from '../model/networks.ts';
+import { DUAL_STACK, isLoopback } from '../model/networks.ts';
 import { omittedRows, ROWS_MAX } from './long-lists.ts';
 import { list, type Paint } from './text.ts';
 
@@ -51,7 +51,7 @@ export function exposureNotes({ nodes }: Overview, paint: Paint): string {
 }
 
 function findExposure({ bind, statsBind }: Published): { what: string; option: string } | undefined {
-  if (isIP(bind) === 0) {
+  if (isIP(bind) === 0 && bind !== DUAL_STACK) {
     return {
       what: `"${bind}" is not an IP address, so its ports are open on all interfaces`,
       option: '--bind',

@@ -1,15 +1,20 @@
 import { DEFAULT_BALANCER_IMAGE } from '../../deploy/desired/balancers.ts';
 import { DEFAULT_PORTS, HTTPS_PORTS } from '../../deploy/ports/balancer-ports.ts';
 import { volumeTarget } from '../../model/mounts.ts';
+import { parseBind } from '../../model/networks.ts';
 import { address } from './address.ts';
 import { envRemoval, image, port } from './common-options.ts';
 import { integer, list, onOrOff, pairs, repeated, single } from './options.ts';
 import { parseVolume, VOLUME_SYNTAX, volumeRemoval } from './run-options.ts';
 
 export const portOptions = {
-  bind: address({
+  bind: single({
     description:
-      'Host address to publish ports on; 0.0.0.0 for all IPv4 addresses, :: for all IPv6 addresses',
+      'Host address to publish ports on; 0.0.0.0 for all IPv4 addresses, :: for all IPv6 addresses, all for both',
+    placeholder: 'ADDRESS',
+    allowed:
+      'an IP address of the Docker host, 0.0.0.0 for all IPv4 addresses, :: for all IPv6 addresses, or all for both',
+    read: parseBind,
     defaultText: `${DEFAULT_PORTS.bind}, or 0.0.0.0 with --https and a public host`,
   }),
   http: port({

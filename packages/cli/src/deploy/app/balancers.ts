@@ -12,12 +12,14 @@ import type { DesiredContainer, Spec } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
 import { volumeSource } from '../../model/mounts.ts';
 import { balancerName } from '../../model/names.ts';
+import { DUAL_STACK } from '../../model/networks.ts';
 import { regularBalancers } from '../../model/nodes.ts';
 import { serverName } from '../../model/server-name.ts';
 import { SERVICE_NAMES_LABEL, servesNames } from '../../model/service-names.ts';
 import { balancerVolumes, DEFAULT_BALANCER_IMAGE, withConnectivity } from '../desired/balancers.ts';
 import { requireAddresses } from '../ports/address.ts';
 import { choosePorts, firstBalancerPorts, requireDnsPort } from '../ports/balancer-ports.ts';
+import { usableBind } from '../ports/dual-stack.ts';
 import { portUser } from '../ports/port-user.ts';
 import type { App } from './file/app.ts';
 import { EXTENSION } from './file/extension.ts';
@@ -25,6 +27,29 @@ import type { Project } from './file/project.ts';
 
 /** A server's loopback address would be of no use to anyone. */
 const SERVER_DEFAULTS = { bind: '0.0.0.0', http: 80 };
+
+/**
+ * Returns the app with the `bind` that its host supports. Finding that out takes a balancer's image, which a dry run
+ * does not obtain for a new cluster.
+ *
+ * @throws CliError `IMAGE_ABSENT`, `IMAGE_UNFIT`
+ */
+export async function withUsableBind(
+  app: App,
+  cluster: Cluster,
+  isDryRun: boolean,
+  host: ImageHost,
+): Promise<App> {
+  const { bind, swarm, 'balancer-image': image = DEFAULT_BALANCER_IMAGE } = app.cluster;
+  if (bind !== DUAL_STACK || swarm) return app;
+  const running = regularBalancers(cluster.containers).find(({ spec }) => spec && servesNames(spec.env));
+  if (!running && isDryRun) return app;
+  const imageId = running?.imageId ?? (await currentImage(image, cluster.engine, host));
+  return {
+    ...app,
+    cluster: { ...app.cluster, bind: await usableBind(bind, imageId, cluster, host.progress) },
+  };
+}
 
 /** @throws CliError `APP_FILE_INVALID`, `PORT_TAKEN`, `USAGE` */
 export async function balancerSpecs(
@@ -41,7 +66,8 @@ export async function balancerSpecs(
   const published = containers.flatMap(({ spec }) => Object.keys(spec?.published?.tcp ?? {}).map(Number));
   const httpsPort = keys.https ? 443 : undefined;
   const options = {
-    bind: keys.bind ?? defaults?.bind,
+    // Swarm decides by itself on which addresses it publishes.
+    bind: (!keys.swarm && keys.bind) || defaults?.bind,
     'stats-bind': keys['stats-bind'],
     http: keys.http ?? defaults?.http,
     https: keys.https,
@@ -112,7 +138,11 @@ export async function withBalancerImages(
   }
   const [first] = desired;
   if (first)
-    await requireAddresses({ bind: keys.bind, 'stats-bind': keys['stats-bind'] }, first.imageId, engine);
+    await requireAddresses(
+      { bind: keys.bind || undefined, 'stats-bind': keys['stats-bind'] },
+      first.imageId,
+      engine,
+    );
   return desired;
 }
 

@@ -17,6 +17,7 @@ import {
   type PortOptions,
   requireDnsPort,
 } from '../ports/balancer-ports.ts';
+import { usableBind } from '../ports/dual-stack.ts';
 import { portUser } from '../ports/port-user.ts';
 import { changedEnvironment } from './environment.ts';
 import { changedRunSettings } from './run-settings.ts';
@@ -54,7 +55,8 @@ export async function desiredBalancers(
   const imageId = await requireNodeImage(engine, image, host);
   await requireAddresses(options, imageId, engine);
   const allRoutes = [...routes, ...containers.flatMap(({ spec }) => spec?.routes ?? [])];
-  const first = firstBalancerPorts(options, routes, found, allRoutes);
+  const bind = await usableBind(options.bind, imageId, { name, engine }, host.progress);
+  const first = firstBalancerPorts({ ...options, bind }, routes, found, allRoutes);
   const userOf = portUser(engine, all, name);
   if (servesDns(env)) await requireDnsPort(first.bind, userOf);
   const ports = await choosePorts(options.balancers ?? (found.length || 1), first, found, userOf);

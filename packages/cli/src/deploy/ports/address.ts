@@ -1,9 +1,10 @@
 import type { Engine } from '../../engine/engine.ts';
 import { CliError } from '../../model/errors.ts';
+import { DUAL_STACK } from '../../model/networks.ts';
 import type { PortOptions } from './balancer-ports.ts';
 
 /** Every host has these addresses. */
-const EVERYWHERE = ['127.0.0.1', '0.0.0.0'];
+const EVERYWHERE = ['127.0.0.1', '0.0.0.0', DUAL_STACK];
 
 /**
  * Rejects addresses that the Docker host does not have, before anything is changed.

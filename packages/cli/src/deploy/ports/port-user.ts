@@ -4,6 +4,7 @@ import type { Engine } from '../../engine/engine.ts';
 import { type Published, portsOf } from '../../model/container.ts';
 import type { EngineContainer } from '../../model/engine-container.ts';
 import { CLUSTER_LABEL, clusterContainers } from '../../model/labels.ts';
+import { boundAddresses, DUAL_STACK } from '../../model/networks.ts';
 import type { PortUser } from './balancer-ports.ts';
 
 /** The engine holds a container's ports from shortly before it starts until shortly after it exits. */
@@ -47,14 +48,19 @@ async function isFreeWithin(address: string, port: number, timeoutMs: number): P
   return false;
 }
 
-const EVERY_ADDRESS = ['0.0.0.0', '::'];
+const EVERY_ADDRESS = ['0.0.0.0', '::', DUAL_STACK];
 
 function overlap(one: string, other: string): boolean {
   return one === other || EVERY_ADDRESS.includes(one) || EVERY_ADDRESS.includes(other);
 }
 
+async function canListen(bind: string, port: number): Promise<boolean> {
+  for (const address of boundAddresses(bind)) if (!(await canListenAt(address, port))) return false;
+  return true;
+}
+
 /** False only when a program listens there. Any other problem is reported by the engine when it publishes the port. */
-async function canListen(host: string, port: number): Promise<boolean> {
+async function canListenAt(host: string, port: number): Promise<boolean> {
   return await new Promise((resolve) => {
     const server = createServer();
     server.once('error', ({ code }: NodeJS.ErrnoException) => resolve(code !== 'EADDRINUSE'));

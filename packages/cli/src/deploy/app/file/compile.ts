@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import * as v from 'valibot';
 import { withTag } from '../../../model/image-name.ts';
 import { CLUSTER_NAME_SYNTAX, isClusterName } from '../../../model/names.ts';
+import { DUAL_STACK } from '../../../model/networks.ts';
 import { swarmNameProblem } from '../../../model/swarm.ts';
 import type { ImageSource } from '../images.ts';
 import type { App, AppService } from './app.ts';
@@ -105,9 +106,9 @@ function balancerProblems({
     : problems;
 }
 
-function swarmProblems({ swarm, bind = '0.0.0.0', balancers = 1 }: ClusterExtension): Problem[] {
+function swarmProblems({ swarm, bind = '', balancers = 1 }: ClusterExtension): Problem[] {
   const reasons = {
-    ...(bind !== '0.0.0.0' && { bind: 'it publishes ports on all addresses' }),
+    ...(!['', '0.0.0.0', DUAL_STACK].includes(bind) && { bind: 'it publishes ports on all addresses' }),
     ...(balancers !== 1 && { balancers: 'every host has one balancer' }),
   };
   return Object.entries(swarm ? reasons : {}).map(([key, why]) => ({

@@ -2,7 +2,7 @@
 import * as v from 'valibot';
 import { closest } from '../../../model/closest.ts';
 import { namesRegistry } from '../../../model/image-name.ts';
-import { parseAddress } from '../../../model/networks.ts';
+import { parseAddress, parseBind } from '../../../model/networks.ts';
 import { checkVariable, NO_PORT, routesVariable } from '../../../model/service-variables.ts';
 import type { SwarmSettings } from '../../../model/swarm.ts';
 import type { Problem } from './problems.ts';
@@ -33,6 +33,10 @@ export const engineHost = scalar('must be an address such as ssh://deploy@exampl
 });
 
 const address = scalar("must be an IP address of the engine's host, 0.0.0.0 or ::", parseAddress);
+/** An empty value means the default, so that it can depend on the same variable as `host`. */
+const bind = scalar("must be an IP address of the engine's host, 0.0.0.0, :: or all", (given) =>
+  given.trim() === '' ? '' : parseBind(given),
+);
 const variables = v.pipe(
   v.custom(isMapping, 'must be a mapping of names to values'),
   v.record(v.string(), text),
@@ -79,7 +83,7 @@ export const clusterExtension = mapping(
     https: boolean,
     http: port,
     'https-port': port,
-    bind: address,
+    bind,
     stats: port,
     'stats-bind': address,
     balancers: integer(1, 20),
