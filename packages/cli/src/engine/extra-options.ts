@@ -1,6 +1,7 @@
 /** The Engine API's options for the settings that only a Compose file has. */
 import type { Spec } from '../model/container.ts';
 import type { ExtraSettings } from '../model/extra-settings.ts';
+import { restartPolicyOf, restartPolicyOptions } from './restart-policy.ts';
 
 const NS_PER_MS = 1e6;
 
@@ -33,7 +34,6 @@ export function plainAliases({ service, extras }: Spec): string[] {
 /** The options in which a plain container differs from a node. */
 export function plainOptions({ command, entrypoint, service = '', extras = {} }: Spec) {
   const { ports = [], hostname = service, init, stopSignal, stopSeconds = 10 } = extras;
-  const [policy = '', retries = 0] = (extras.restartPolicy ?? 'unless-stopped').split(':');
   const bindings = (target: string) =>
     ports
       .filter((port) => port.target === target)
@@ -50,7 +50,7 @@ export function plainOptions({ command, entrypoint, service = '', extras = {} }:
     },
     hostOptions: {
       PortBindings: Object.fromEntries(ports.map(({ target }) => [target, bindings(target)])),
-      RestartPolicy: { Name: policy, MaximumRetryCount: Number(retries) },
+      RestartPolicy: restartPolicyOptions(restartPolicyOf(extras)),
       ...(init && { Init: true }),
     },
   };
