@@ -1,3 +1,4 @@
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are Compose's variables
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -42,6 +43,8 @@ services:
       port: 3000
 x-rollcall:
   host: ssh://deploy@example.com
+  protect: true
+  bind: all
   https: true
 `);
 });
@@ -174,6 +177,86 @@ it('keeps the name by which others call a plain container, and warns about what 
   });
 });
 
+const HOST = ['--host', 'deploy@example.com'];
+const SITE = 'services:\n  web: { image: shop, ports: [80] }\n';
+
+it.each([
+  ['\n      - 6379:6379 # cache', '\n      - "127.0.0.1:6379:6379" # cache'],
+  [" [53/udp, '127.0.0.1:1:1', 7-9:7-9]", ` ["127.0.0.1::53/udp", '127.0.0.1:1:1', "127.0.0.1:7-9:7-9"]`],
+  [" ['0.0.0.0:1:1', '[::]:1:1', '10.0.0.5:2:2']", ' ["127.0.0.1:1:1", "[::1]:1:1", "127.0.0.1:2:2"]'],
+  [" ['${A:-${B:-1}}:1', '${C:-2:2}']", ' ["127.0.0.1:${A:-${B:-1}}:1", "127.0.0.1:${C:-2:2}"]'],
+  [" ['${A:-0.0.0.0:1}:1', '${B:-127.0.0.1:2}:2']", ` ["\${A:-127.0.0.1:1}:1", '\${B:-127.0.0.1:2}:2']`],
+  [" ['${OPEN:-127.0.0.1}:1:1']", ' ["127.0.0.1:1:1"]'],
+  ['\n      - target: 1', '\n      - target: 1\n        host_ip: "127.0.0.1"'],
+  [' [{ target: 1, host_ip: 0.0.0.0 }]', ' [{ target: 1, host_ip: "127.0.0.1" }]'],
+  [' *shared', ' ["127.0.0.1::1","127.0.0.1::2"]'],
+  [
+    ' &own [1]\n  copy: { image: redis, ports: *own }',
+    ' &own ["127.0.0.1::1"]\n  copy: { image: redis, ports: *own }',
+  ],
+])('closes the ports %j for a server', async (before, after) => {
+  await write('.env', '\uFEFFOPEN=0.0.0.0 # for my phone\r\n');
+  await write(
+    'compose.yaml',
+    `x-ports: &shared [1, 2]\n${SITE}  db:\n    image: redis\n    ports:${before}\n`,
+  );
+  expect((await init(...HOST)).text).toMatch(/services.db.ports: .* \(not public\)/);
+  expect(await read()).toContain(`    ports:${after}\n`);
+  expect((await init(...HOST)).text).toContain('needs no changes');
+});
+
+it('closes inherited ports, and those of an override file', async () => {
+  await write('compose.yaml', `x-db: &db { image: redis, ports: [1] }\n${SITE}  db: *db\n`);
+  const override = (port: string) =>
+    `services:\r\n  web:\r\n  db:\r\n    ports: !override [${port}]\r\n  mail: { image: mailpit, ports: [${port}] }\r\n`;
+  await write('compose.override.yaml', override('2:2'));
+  expect((await init(...HOST)).text).toContain(
+    'Updated compose.override.yaml:\n  services.db.ports: 2:2 -> 127.0.0.1:2:2',
+  );
+  expect(readData(await read())).toHaveProperty('services.db.ports', ['127.0.0.1::1']);
+  expect(await read('compose.override.yaml')).toBe(override('"127.0.0.1:2:2"'));
+});
+
+it.each([false, true])(
+  'gives no other service a route on a server; after a local run: %s',
+  async (wasLocal) => {
+    await write(
+      'compose.yaml',
+      'services:\n  api: { build: api, ports: [8081:80] }\n  web: { build: ., ports: [80:80] }',
+    );
+    if (wasLocal) await init();
+    expect((await init(...HOST)).text).toContain('Only other services can reach api.');
+    expect(await read()).not.toContain('tcp:');
+    await init('--route', 'a.test');
+    expect(readData(await read())).toHaveProperty('services.web.x-rollcall.route', 'a.test');
+  },
+);
+
+it("keeps the user's bind and protect, and without --host the ports that were opened since", async () => {
+  const text = `x-rollcall: { host: a@b, bind: '::', protect: false }
+services: { web: { image: shop, x-rollcall: { route: / } }, mqtt: { image: broker, ports: [1883] } }`;
+  await write('compose.yaml', text);
+  expect((await init()).text).toContain('needs no changes');
+  await init(...HOST);
+  expect(await read()).toContain("bind: '::', protect: false");
+});
+
+it.each([
+  ['image: adminer, ports: [127.0.0.1:8080:8080]', 'image: nginx, ports: [8000:80]', 80],
+  ['image: dpage/pgadmin4, ports: [80:80]', 'image: shop, ports: [127.0.0.1:8000:81]', 81],
+  ['image: tool, ports: [127.0.0.1:8080:8080]', 'image: shop, ports: [8000:81]', 81],
+  ['image: tool, ports: [127.0.0.1:80:80]', 'image: shop, ports: [8000:81]', 81],
+  ['build: ., ports: [3000:3000]', 'image: nginx, ports: [8000:80], depends_on: [other]', 80],
+  ["build: a, ports: ['${BIND:-127.0.0.1:8000}:3000']", "build: b, ports: ['${MAP:-8001:81}']", 81],
+  ['image: search, ports: [7700:7700]', 'build: ., expose: [81]', 81],
+  ['image: redis', 'build: ., ports: [53:53/udp, 127.0.0.1:9229:9229, "8000:${P:-81}"]', '${P:-81}'],
+  ['image: redis', 'image: shop, ports: [8000-8001:81-82]', 81],
+])('routes past { %s } to { %s }', async (other, site, port) => {
+  await write('compose.yaml', `services:\n  other: { ${other} }\n  site: { ${site} }\n`);
+  await init(...HOST);
+  expect(readData(await read())).toHaveProperty('services.site.x-rollcall', { route: '/', port });
+});
+
 const WEB = 'services:\n  web:\n    build: .\n';
 const ROUTE = ['--service', 'web', '--route', 'a.test'];
 const BY_HAND = 'services.web.x-rollcall.route: a.test';
@@ -190,6 +273,8 @@ it.each([
   ['services:\n  web: [', [], 'is not valid YAML'],
   ['include: [other.yaml]', [], 'does not define services'],
   ['services: { db: { image: mysql, ports: [3306] } }', [], 'Choose one with --service: db.'],
+  ['services: { ui: { image: adminer, ports: [80:8080] } }', HOST, 'Choose one with --service: ui.'],
+  [`${SITE}  db: { image: redis, ports: [&port 1], expose: [*port] }`, HOST, 'db.ports: 1 -> 127.0.0.1::1'],
   [BEFORE, ['--service', 'job'], 'did you mean'],
   [BEFORE, ['--https'], '--https requires a route with a host name'],
 ])('leaves %j untouched with %j', async (before, words, message) => {

@@ -18,6 +18,8 @@ export const init = defineCommand({
     'In an existing file, it adds x-rollcall to the main service and to the other services with a `build`, and ' +
       'comments out the keys that no longer apply, such as `ports`. Databases, jobs and other images remain ' +
       'plain containers. The rest of the file is kept as it is. Run the command again to change a value.',
+    'With --host, only the route is public, over IPv4 and IPv6. The ports of plain containers move to 127.0.0.1, ' +
+      'also in override files, and the app gets `protect: true`.',
   ],
   options: {
     host: single({
@@ -41,7 +43,7 @@ export const init = defineCommand({
       read: (text) =>
         text === NO_PORT || (/^[1-9]\d*$/.test(text) && Number(text) <= 65_535) ? text : undefined,
     }),
-    file: { ...clusterOptions.file, description: 'Compose file; only the first one is changed' },
+    file: { ...clusterOptions.file, description: 'Compose file; x-rollcall is added to the first one' },
   },
   examples: [
     ['Deploy to the local engine', 'rollcall init'],
@@ -57,13 +59,15 @@ export const init = defineCommand({
       );
     }
     const options = { ...values, files: values.file, route: values.route?.join(', ') };
-    const { path, isNew, changes, warnings } = await initAppFile(directory, options);
+    const { path, isNew, edits, warnings, isForServer } = await initAppFile(directory, options);
     const file = relative(directory, path);
-    const headline =
-      changes.length === 0 ? `${file} needs no changes` : `${isNew ? 'Created' : 'Updated'} ${file}:`;
-    stdout.write([headline, ...changes.map((change) => `  ${change}`), ''].join('\n'));
+    if (edits.length === 0) stdout.write(`${file} needs no changes\n`);
+    for (const edit of edits) {
+      const headline = `${isNew ? 'Created' : 'Updated'} ${relative(directory, edit.path)}:`;
+      stdout.write([headline, ...edit.changes.map((change) => `  ${change}`), ''].join('\n'));
+    }
     for (const warning of warnings) progress.warn(warning);
-    const problems = await remainingProblems(values.file, host);
+    const problems = await remainingProblems(values.file, isForServer, host);
     stdout.write(list('Fix these problems before you deploy:', problems, createPaint(stdout)));
     stdout.write(`Next, review ${file} and run \`rollcall deploy\`.\n`);
   },

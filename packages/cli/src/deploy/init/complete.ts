@@ -1,8 +1,11 @@
 /** Adds Rollcall's keys to the text of a Compose file. */
 import { CliError } from '../../model/errors.ts';
+import { DUAL_STACK } from '../../model/networks.ts';
 import { EXTENSION } from '../app/file/extension.ts';
 import type { NodeChoice } from './choose-nodes.ts';
+import { closePorts, closeTcpRoutes } from './close-ports.ts';
 import { Draft } from './draft.ts';
+import type { Variables } from './variables.ts';
 import { scalarText } from './yaml-text.ts';
 
 export interface Additions {
@@ -10,9 +13,15 @@ export interface Additions {
   readonly name: string | undefined;
   readonly host: string | undefined;
   readonly https: boolean | undefined;
+  /** The main service first. */
   readonly nodes: readonly NodeChoice[];
   /** The names of all services. */
   readonly services: readonly string[];
+  /** Those that are not nodes. */
+  readonly plain: readonly string[];
+  /** Whether the app is being prepared for a server, where only its route may be public. */
+  readonly isForServer: boolean;
+  readonly variables: Variables;
 }
 
 export interface Completion {
@@ -28,13 +37,15 @@ export interface Completion {
  *
  * @throws CliError `FILE_UNFIT` if the edits would change more than the intended keys
  */
-export function complete(text: string, { name, host, https, nodes, services }: Additions): Completion {
+export function complete(text: string, additions: Additions): Completion {
+  const { name, host, https, nodes, services, plain, isForServer, variables } = additions;
   const draft = new Draft(text);
   if (name !== undefined) draft.prepend('name', scalarText(name));
-  if (host !== undefined) draft.set([EXTENSION, 'host'], scalarText(host));
+  if (host !== undefined) addHost(draft, host, additions);
   if (https !== undefined) draft.set([EXTENSION, 'https'], String(https));
   const changed: string[] = [];
   for (const node of nodes) if (addNode(draft, node)) changed.push(node.name);
+  if (isForServer) for (const service of plain) closePorts(draft, service, variables);
   for (const service of services) {
     const isNode = draft.get(['services', service, EXTENSION]) !== undefined;
     keepContainerName(draft, service, isNode);
@@ -44,6 +55,32 @@ export function complete(text: string, { name, host, https, nodes, services }: A
   }
   const heir = services.find((service) => changed.some((node) => node === extendedService(draft, service)));
   if (heir !== undefined) throw rejection(`${heir} would inherit ${EXTENSION} through \`extends\``, draft);
+  return verified(draft);
+}
+
+/**
+ * Closes the ports in a file that Compose merges with the first one.
+ *
+ * @throws CliError `FILE_UNFIT` as `complete`
+ */
+export function completeOverride(text: string, { plain, isForServer, variables }: Additions): Completion {
+  const draft = new Draft(text);
+  if (isForServer) for (const service of plain) closePorts(draft, service, variables);
+  return verified(draft);
+}
+
+function addHost(draft: Draft, host: string, { nodes, services, isForServer }: Additions): void {
+  const lacks = (key: string) => draft.get([EXTENSION, key]) === undefined;
+  const wasLocal = ['host', 'bind', 'swarm'].every(lacks);
+  draft.set([EXTENSION, 'host'], scalarText(host));
+  if (lacks('protect')) draft.set([EXTENSION, 'protect'], 'true');
+  if (!isForServer) return;
+  if (lacks('bind')) draft.set([EXTENSION, 'bind'], DUAL_STACK);
+  if (wasLocal)
+    for (const service of services) if (service !== nodes[0]?.name) closeTcpRoutes(draft, service);
+}
+
+function verified(draft: Draft): Completion {
   if (!draft.isAsIntended())
     throw rejection('its anchors or its layout would make other keys change too', draft);
   return draft;

@@ -1,7 +1,6 @@
 /** Reads services from the text of one Compose file. Variables are not filled in, so that `init` can keep them. */
 import * as v from 'valibot';
-
-const scalar = v.pipe(v.union([v.string(), v.number()]), v.transform(String));
+import { portEntry } from './port-mapping.ts';
 
 const buildOptions = v.object({
   context: v.optional(v.string(), '.'),
@@ -10,22 +9,6 @@ const buildOptions = v.object({
   target: v.optional(v.string()),
 });
 export type Build = v.InferOutput<typeof buildOptions>;
-
-const longPort = v.object({
-  target: scalar,
-  published: v.optional(scalar),
-  host_ip: v.optional(v.string()),
-  protocol: v.optional(v.string()),
-});
-export type PortMapping = v.InferOutput<typeof longPort>;
-
-/** `[[ADDRESS:]PUBLISHED:]TARGET[/PROTOCOL]`. Colons in `${PORT:-80}` and `[::1]` do not separate. */
-function parsePortMapping(text: string): PortMapping {
-  const [mapping = '', protocol] = text.split('/');
-  const parts = mapping.split(/:(?![^{[]*[}\]])/);
-  const [target = '', published, address] = parts.reverse();
-  return { target, published: published || undefined, host_ip: address, protocol };
-}
 
 /** A key with a value that Compose rejects reads as absent. Compose reports it at the deploy. */
 function lenient<Schema extends v.GenericSchema>(schema: Schema) {
@@ -43,8 +26,8 @@ const service = v.looseObject({
       buildOptions,
     ]),
   ),
-  ports: lenient(v.array(v.union([v.pipe(scalar, v.transform(parsePortMapping)), longPort]))),
-  expose: lenient(v.array(v.pipe(scalar, v.transform(parsePortMapping)))),
+  ports: lenient(v.array(portEntry)),
+  expose: lenient(v.array(portEntry)),
   depends_on: lenient(
     v.union([
       v.pipe(
@@ -59,7 +42,7 @@ const service = v.looseObject({
 });
 export type ComposeService = v.InferOutput<typeof service>;
 
-const composeFile = v.looseObject({ services: v.record(v.string(), service) });
+const composeFile = v.looseObject({ services: v.record(v.string(), v.nullable(service, {})) });
 export type ComposeContent = v.InferOutput<typeof composeFile>;
 
 /** @returns undefined if the data has no map of services */

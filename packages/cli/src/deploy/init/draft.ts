@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { commentOut, type Path, prependValue, readData, setValue } from './yaml-text.ts';
+import { commentOut, hasOwnList, type Path, prependValue, readData, setValue } from './yaml-text.ts';
 
 type Data = Readonly<Record<string, unknown>>;
 
@@ -31,6 +31,21 @@ export class Draft {
   set(path: Path, value: string): void {
     if (isDeepStrictEqual(this.get(path), readData(value))) return;
     this.#edit(path, value, setValue(this.text, path, value));
+  }
+
+  /**
+   * Sets a string within a list. A list that is inherited or an alias is written out.
+   *
+   * @param change describes it to the user
+   */
+  setInList(list: Path, within: Path, value: string, change: string): void {
+    const path = [...list, ...within];
+    this.#intended = withValue(this.#intended, path, value);
+    this.changes.push(`${list.join('.')}: ${change}`);
+    // The same edit may have been made at the anchor.
+    if (valueAt(readData(this.text), path) === value) return;
+    const edited = hasOwnList(this.text, list) ? path : list;
+    this.#accept(setValue(this.text, edited, JSON.stringify(this.get(edited))));
   }
 
   /** Comments a key out, if it has an effect. */
@@ -71,10 +86,11 @@ function valueAt(data: unknown, path: Path): unknown {
   return path.reduce((parent, key) => (parent as Data | undefined)?.[key], data);
 }
 
-/** Copies the maps on the path, because aliases resolve to shared objects. */
+/** Copies the maps and lists on the path, because aliases resolve to shared objects. */
 function withValue(data: unknown, [key, ...rest]: Path, value: unknown): unknown {
   if (key === undefined) return value;
-  return { ...(data as Data), [key]: withValue(valueAt(data, [key]), rest, value) };
+  const changed = { [key]: withValue(valueAt(data, [key]), rest, value) };
+  return Object.assign(Array.isArray(data) ? [...data] : { ...(data as Data) }, changed);
 }
 
 function isValid(text: string): boolean {

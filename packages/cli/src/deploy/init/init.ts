@@ -1,10 +1,11 @@
-import { existsSync } from 'node:fs';
-import { readFile, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, relative } from 'node:path';
 import { CliError } from '../../model/errors.ts';
 import { isClusterName } from '../../model/names.ts';
-import { DEFAULT_SERVICE, NO_PORT } from '../../model/service-variables.ts';
-import { findComposeFiles, isAppFile } from '../app/find-files.ts';
+import { serverName } from '../../model/server-name.ts';
+import { NO_PORT } from '../../model/service-variables.ts';
+import { extensionOf } from '../app/file/extension.ts';
+import { mappingAt } from '../app/file/values.ts';
+import { isAppFile } from '../app/find-files.ts';
 import { type BuildFacts, readBuild } from './build-context.ts';
 import {
   chooseNodes,
@@ -13,10 +14,14 @@ import {
   type NodeChoice,
   restrictedAddress,
   type Service,
+  tcpRoute,
 } from './choose-nodes.ts';
-import { type Completion, complete } from './complete.ts';
+import { closedRouteWarning } from './close-ports.ts';
+import { complete, completeOverride } from './complete.ts';
 import { type ComposeContent, parseComposeContent } from './compose-services.ts';
-import { readData } from './yaml-text.ts';
+import { readPort } from './port-mapping.ts';
+import { findSources, parseSource, type Source, writeSource } from './sources.ts';
+import { readVariables, type Variables } from './variables.ts';
 
 export interface InitOptions extends MainService {
   readonly files: readonly string[];
@@ -24,18 +29,15 @@ export interface InitOptions extends MainService {
   readonly https: boolean | undefined;
 }
 
-export interface InitResult extends Omit<Completion, 'text'> {
+export interface InitResult {
+  /** The main file's. */
   readonly path: string;
   readonly isNew: boolean;
-}
-
-interface Source {
-  readonly path: string;
-  /** With its original line endings, and without a byte order mark. */
-  readonly text: string;
-  readonly isNew: boolean;
-  /** Restores the file's encoding. */
-  encode(text: string): Buffer;
+  /** The files that were written, with one line for each change. */
+  readonly edits: readonly { readonly path: string; readonly changes: readonly string[] }[];
+  readonly warnings: readonly string[];
+  /** Whether this run prepared the app for a server. */
+  readonly isForServer: boolean;
 }
 
 /**
@@ -44,31 +46,38 @@ interface Source {
  * @throws CliError `FILE_UNFIT`, `COMPOSE_FAILED` or `USAGE` before anything is written
  */
 export async function initAppFile(directory: string, options: InitOptions): Promise<InitResult> {
-  const source = await findSource(directory, options.files);
+  const [source, ...overrides] = await findSources(directory, options.files);
   const { path, text, isNew } = source;
+  const { host, https } = options;
   const content = parseContent(source);
-  const services = await Promise.all(
-    Object.entries(content.services).map(async ([name, service]) => {
-      return {
-        ...service,
-        name,
-        dockerfile: service.build && (await readBuild(service.build, dirname(path))),
-      };
-    }),
-  );
-  const nodes = chooseNodes(services, options);
+  const merged = overrides.flatMap((each) => parseComposeContent(parseSource(each)) ?? []);
+  const variables = await readVariables(dirname(path));
+  const services = await readServices(content, merged, variables, dirname(path));
+  const hasServer = Boolean(host === undefined ? mappingAt(extensionOf(content))['host'] : serverName(host));
+  // A later run without --host keeps the ports that the user has opened since.
+  const isForServer = hasServer && (host !== undefined || services.every((each) => !each['x-rollcall']));
+  const nodes = chooseNodes(services, options, hasServer);
   if (options.https) requireHostRoute(nodes[0], services);
   // Without a name, a checkout in another directory, such as in CI, would deploy a second cluster.
   const name = 'name' in content || isAppFile([source]) ? undefined : projectName(dirname(path));
-  const { host, https } = options;
-  const completion = complete(text, {
+  const plain = plainServices([content, ...merged], nodes);
+  const additions = {
     name,
     host,
     https,
     nodes,
-    services: services.map((each) => each.name),
-  });
-  if (completion.text !== text) await write(source, completion.text);
+    services: Object.keys(content.services),
+    plain,
+    isForServer,
+    variables,
+  };
+  const completion = complete(text, additions);
+  const edits = [
+    { file: source, ...completion },
+    ...overrides.map((file) => ({ file, ...completeOverride(file.text, additions) })),
+  ].filter((edit) => edit.text !== edit.file.text);
+  // The main file is last, so that a failure cannot leave it with a server while another file has open ports.
+  for (const edit of edits.toReversed()) await writeSource(edit.file, edit.text);
   const warnings = [
     ...completion.warnings,
     ...portWarnings(nodes, services),
@@ -76,55 +85,45 @@ export async function initAppFile(directory: string, options: InitOptions): Prom
     ...exposureWarnings(nodes, services),
     ...leakWarnings(services, directory),
   ];
-  return { path, isNew, changes: completion.changes, warnings };
+  return {
+    path,
+    isNew,
+    edits: edits.map(({ file, changes }) => ({ path: file.path, changes })),
+    warnings,
+    isForServer,
+  };
 }
 
-async function findSource(directory: string, given: readonly string[]): Promise<Source> {
-  const [found] = (await findComposeFiles(given, directory)).files;
-  const hasDockerfile = existsSync(join(directory, 'Dockerfile'));
-  // A Compose file in a parent directory may belong to another project.
-  const isElsewhere = found && given.length === 0 && relative(directory, found.path).startsWith('..');
-  if (found && !(isElsewhere && hasDockerfile)) return await readSource(found.path);
-  if (!hasDockerfile) {
-    throw new CliError('FILE_UNFIT', `${directory} has neither a Dockerfile nor a Compose file`, {
-      advice: 'Write a Dockerfile for your app first, for example with `docker init`.',
-    });
-  }
-  const envFile = existsSync(join(directory, '.env')) ? '    env_file: .env\n' : '';
-  const text = `services:\n  ${DEFAULT_SERVICE}:\n    build: .\n${envFile}`;
-  return { path: join(directory, 'compose.yaml'), text, isNew: true, encode: (text) => Buffer.from(text) };
-}
-
-/** Compose reads UTF-8, and UTF-16 with a byte order mark. */
-async function readSource(path: string): Promise<Source> {
-  const bytes = await readFile(path);
-  const isBigEndian = bytes[0] === 0xfe;
-  const encoding = isBigEndian || bytes[0] === 0xff ? 'utf16le' : 'utf8';
-  const inByteOrder = (each: Buffer) => (isBigEndian ? each.swap16() : each);
-  const [, mark = '', text = ''] = /^(\uFEFF?)(.*)$/s.exec(inByteOrder(bytes).toString(encoding)) ?? [];
-  return { path, text, isNew: false, encode: (text) => inByteOrder(Buffer.from(mark + text, encoding)) };
-}
-
-function parseContent({ path, text }: Source): ComposeContent {
-  let content: ComposeContent | undefined;
-  try {
-    content = parseComposeContent(readData(text));
-  } catch (cause) {
-    // The other lines of the message quote the file, which may contain secrets.
-    const [reason = ''] = (cause as Error).message.split('\n');
-    throw new CliError('FILE_UNFIT', `${path} is not valid YAML: ${reason.replace(/:$/, '')}`, { cause });
-  }
+function parseContent(source: Source): ComposeContent {
+  const content = parseComposeContent(parseSource(source));
   if (content) return content;
-  throw new CliError('FILE_UNFIT', `${path} does not define services`, {
+  throw new CliError('FILE_UNFIT', `${source.path} does not define services`, {
     advice: 'Add them under `services`, or choose the file that has them with --file.',
   });
 }
 
-async function write({ path, encode }: Source, text: string): Promise<void> {
-  // Writing in place keeps the file's owner, mode and links.
-  await writeFile(path, encode(text)).catch((cause: NodeJS.ErrnoException) => {
-    throw new CliError('FILE_UNFIT', `${path} cannot be written (${cause.code})`, { cause });
+/** Many projects publish ports only in an override file, so those count too. */
+async function readServices(
+  main: ComposeContent,
+  overrides: readonly ComposeContent[],
+  variables: Variables,
+  directory: string,
+): Promise<(Service & { dockerfile: BuildFacts | undefined })[]> {
+  const reading = Object.entries(main.services).map(async ([name, service]) => {
+    const read = (key: 'ports' | 'expose') =>
+      [main, ...overrides]
+        .flatMap(({ services }) => services[name]?.[key] ?? [])
+        .map((entry) => readPort(entry, variables));
+    const dockerfile = service.build && (await readBuild(service.build, directory));
+    return { ...service, name, mappings: read('ports'), exposed: read('expose'), dockerfile };
   });
+  return await Promise.all(reading);
+}
+
+function plainServices(files: readonly ComposeContent[], nodes: readonly NodeChoice[]): string[] {
+  const isNode = (name: string) =>
+    nodes.some((each) => each.name === name) || files.some(({ services }) => services[name]?.['x-rollcall']);
+  return [...new Set(files.flatMap(({ services }) => Object.keys(services)))].filter((name) => !isNode(name));
 }
 
 /** The name that Compose derives (`NormalizeProjectName` in compose-go); undefined if no cluster can have it. */
@@ -153,7 +152,7 @@ function requireHostRoute(main: NodeChoice, services: readonly Service[]): void 
 function portWarnings(nodes: readonly NodeChoice[], services: readonly Service[]): string[] {
   const isFirstRun = services.every((each) => !each['x-rollcall']);
   return services.flatMap((service) => {
-    const { name, ports = [], build } = service;
+    const { name, mappings, build } = service;
     const node = nodes.find((each) => each.name === name);
     const unknown = `The port of ${name} is unknown`;
     const advice = `\`rollcall init --service ${name} --port PORT\``;
@@ -165,7 +164,9 @@ function portWarnings(nodes: readonly NodeChoice[], services: readonly Service[]
     }
     if (service['x-rollcall']) return [];
     if (node.port === undefined) return [`${unknown}. Unless its base image exposes one, run ${advice}.`];
-    const lost = new Set(ports.map(({ target }) => target).filter((target) => target !== node.port));
+    const lost = new Set(
+      mappings.map(({ written }) => written.target).filter((target) => target !== node.port),
+    );
     return lost.size > 0
       ? [`${name} no longer publishes ${[...lost].join(', ')}: a service has one port.`]
       : [];
@@ -186,7 +187,9 @@ function checkWarnings({ name, port }: NodeChoice, services: readonly Service[])
 function exposureWarnings(nodes: readonly NodeChoice[], services: readonly Service[]): string[] {
   return services.flatMap((service) => {
     const address = restrictedAddress(service);
-    const route = nodes.find(({ name }) => name === service.name)?.route;
+    const node = nodes.find(({ name }) => name === service.name);
+    const [route, lost] = [node?.route, tcpRoute(service)];
+    if (node && lost && !route && !service['x-rollcall']) return [closedRouteWarning(service.name, lost)];
     return address && route
       ? [`${service.name} was published only on ${address}. On a server, its route ${route} is public.`]
       : [];

@@ -2,12 +2,22 @@
  * Edits YAML in place. Serializing a parsed document would also change indentation, quotes and line breaks, so only the
  * affected lines are written.
  */
-import { isAlias, isMap, isScalar, type ParsedNode, parse, parseDocument, type YAMLMap } from 'yaml';
+import {
+  isAlias,
+  isMap,
+  isScalar,
+  isSeq,
+  Pair,
+  type ParsedNode,
+  parse,
+  parseDocument,
+  type YAMLMap,
+} from 'yaml';
 
 type MapNode = YAMLMap.Parsed;
 type Entry = MapNode['items'][number];
 
-/** A key path, such as `['services', 'web', 'ports']`. */
+/** A key path, such as `['services', 'web', 'ports']`. In a list, the key is an index. */
 export type Path = readonly string[];
 
 /** Compose's own tags, such as !reset, would cause warnings. */
@@ -49,6 +59,12 @@ export function setValue(text: string, path: Path, value: string): string {
   return replace(`{ ${inherited}${flowEntry(rest, value)} }`);
 }
 
+/** Whether a list is written at this path, rather than inherited or an alias. */
+export function hasOwnList(text: string, path: Path): boolean {
+  const { entry, rest } = descend(text, path);
+  return rest.length === 0 && isSeq(entry?.value);
+}
+
 /** Adds a key to the top-level map, before its first key. */
 export function prependValue(text: string, key: string, value: string): string {
   const { map } = descend(text, []);
@@ -70,9 +86,11 @@ export function commentOut(text: string, path: Path): string {
 /** Follows a path through the maps that are written out. `rest` is the part after `entry`, or else within `map`. */
 function descend(text: string, path: Path): { map: MapNode; entry?: Entry; rest: Path } {
   let map = parseDocument(text, OPTIONS).contents as MapNode;
-  for (const [depth, name] of path.entries()) {
-    const entry = map.items.find(({ key }) => isScalar(key) && String(key.value) === name);
+  for (let depth = 0; depth < path.length; depth += 1) {
+    let entry = map.items.find(({ key }) => isScalar(key) && String(key.value) === path[depth]);
     if (!entry) return { map, rest: path.slice(depth) };
+    const item = isSeq(entry.value) && entry.value.items[Number(path[depth + 1])];
+    if (item) [entry, depth] = [new Pair(entry.key, item as ParsedNode), depth + 1];
     if (depth === path.length - 1 || !isMap(entry.value)) return { map, entry, rest: path.slice(depth + 1) };
     map = entry.value as MapNode;
   }
@@ -109,8 +127,10 @@ function endOfContent(node: ParsedNode | null): number {
   return 'key' in last ? Math.max(last.key.range[1], endOfContent(last.value)) : endOfContent(last);
 }
 
+/** The dash of a list item counts as indentation. */
 function indentAt(text: string, offset: number): string {
-  return /^ */.exec(text.slice(text.lastIndexOf('\n', offset) + 1))?.[0] ?? '';
+  const [indent = ''] = /^ *(- +)?/.exec(text.slice(text.lastIndexOf('\n', offset) + 1)) ?? [];
+  return ' '.repeat(indent.length);
 }
 
 function indentStep(text: string): string {
