@@ -39,6 +39,7 @@ import { asContainer, asHealth, asLife, disposableVolumes } from './inspection.t
 import { statPath } from './path-stat.ts';
 import { parsePlatform } from './platform.ts';
 import { withVolumes } from './remount.ts';
+import { updateRestartPolicy } from './restart-policy.ts';
 
 /** A Docker engine, or one with a compatible API. */
 export class DockerEngine extends DockerImageStore implements Engine {
@@ -235,6 +236,11 @@ export class DockerEngine extends DockerImageStore implements Engine {
 
   async stop(id: string): Promise<void> {
     await this.ask('stop a container', this.docker.getContainer(id).stop(), [304, 404]);
+  }
+
+  async setRestartPolicy(id: string, policy: string): Promise<string | undefined> {
+    const updating = updateRestartPolicy(this.docker.getContainer(id), policy);
+    return await this.ask('set the restart policy of a container', updating, [404]);
   }
 
   async remove(id: string): Promise<void> {

@@ -152,6 +152,11 @@ export interface Engine extends ImageStore {
   start(id: string): Promise<void>;
   /** Stops a container and waits for it to drain. */
   stop(id: string): Promise<void>;
+  /**
+   * @param policy as for `docker run --restart`
+   * @returns the previous policy; undefined if the container is gone
+   */
+  setRestartPolicy(id: string, policy: string): Promise<string | undefined>;
   /** Removes a container in any state, and keeps every volume that may hold data. It is idempotent. */
   remove(id: string): Promise<void>;
   /** Replaces a container that was never started with a copy that mounts these volumes. @returns the copy's ID */
