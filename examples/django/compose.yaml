@@ -3,6 +3,9 @@ name: guestbook
 x-rollcall:
   # For example ssh://deploy@example.com. Without it, the app runs on this machine.
   host: ${SERVER:-}
+  # A server listens on IPv4 and IPv6.
+  bind: ${SERVER:+all}
+  protect: true
   https: ${HTTPS:-false}
 
 x-app: &app

@@ -270,6 +270,10 @@ describe('x-rollcall.swarm', () => {
     expect(compile(web(), { 'x-rollcall': { swarm } }).app?.cluster).toEqual({ swarm: expected });
   });
 
+  it.each(['all', ''])('accepts the bind %j of a single server', (bind) => {
+    expect(problemsOf(web(), { 'x-rollcall': { swarm: true, bind } })).toEqual([]);
+  });
+
   it.each([
     ['ha_80', 'is reserved'],
     ['HA_pull', 'is reserved'],
