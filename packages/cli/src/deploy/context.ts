@@ -24,6 +24,8 @@ export interface DeployContext extends Cluster {
   readonly keyFile: Omit<FileForContainer, 'owner'> | undefined;
   /** The secrets that new containers may need. */
   readonly secrets: SecretTexts;
+  /** The restart policies that Compose's containers had before they were retired, by ID. They have no spec for it. */
+  readonly restartPolicies: Map<string, string>;
 }
 
 /** The command-line options that control a rollout. Times are in seconds. */
@@ -49,6 +51,7 @@ export async function createContext(
     progress,
     signal,
     secrets,
+    restartPolicies: new Map(),
     readyTimeoutMs: readyLimit * 1000,
     watchMs: watch * 1000,
     renewsVolumes: options['renew-anon-volumes'] === true,

@@ -61,3 +61,10 @@ export function volumeSource(volume: string): string | undefined {
 export function volumeTarget(volume: string): string {
   return /:(\/[^:]*)(?::[A-Za-z,]+)?$/.exec(volume)?.[1] ?? volume;
 }
+
+/** The names and host paths that a spec's volumes write to. */
+export function writtenSources(volumes: Readonly<Record<string, string>> = {}): string[] {
+  return Object.values(volumes).flatMap((volume) =>
+    isReadOnlyVolume(volume) ? [] : (volumeSource(volume) ?? []),
+  );
+}

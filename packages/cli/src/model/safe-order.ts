@@ -1,4 +1,4 @@
-import { type FoundContainer, isLive } from './container.ts';
+import { type FoundContainer, isLive, type Spec } from './container.ts';
 import type { Mount } from './mounts.ts';
 import type { Order } from './order.ts';
 
@@ -8,15 +8,26 @@ import type { Order } from './order.ts';
  *
  * @param nodes all nodes of the service
  */
-function exclusiveMounts(node: FoundContainer, nodes: readonly FoundContainer[]): Mount[] {
+export function exclusiveMounts(node: FoundContainer, nodes: readonly FoundContainer[]): Mount[] {
   const peers = nodes.filter((each) => each.slot !== node.slot && isLive(each));
   const shared = new Set(peers.flatMap(({ mounts }) => mounts.map(({ source }) => source)));
   return node.mounts.filter(({ source, isWritable }) => isWritable && !shared.has(source));
 }
 
-/** The order that is safe for replacing the `old` ones among the nodes of a service, unless their file sets one. */
-export function safeOrder(old: readonly FoundContainer[], nodes: readonly FoundContainer[]): Order {
-  const configured = old.find(({ spec }) => spec?.extras?.updateOrder)?.spec?.extras?.updateOrder;
-  if (configured) return configured;
+/**
+ * The order that is safe for replacing the `old` ones among the nodes of a service. Nodes overlap on an exclusive mount
+ * only if the files of both releases allow it.
+ *
+ * @param next the spec of their successors, if it differs
+ */
+export function safeOrder(
+  old: readonly FoundContainer[],
+  nodes: readonly FoundContainer[],
+  next?: Pick<Spec, 'extras'>,
+): Order {
+  const specs = [...old.map(({ spec }) => spec), ...(next ? [next] : [])];
+  const configured = specs.map((spec) => spec?.extras?.updateOrder);
+  if (configured.includes('stop-first')) return 'stop-first';
+  if (configured.every((order) => order === 'start-first')) return 'start-first';
   return old.some((each) => exclusiveMounts(each, nodes).length > 0) ? 'stop-first' : 'start-first';
 }

@@ -4,13 +4,15 @@ import type { Cluster } from '../cluster.ts';
 import { readStatus } from '../node-status.ts';
 import { buildOverview, containerLine, type Overview, sharedNodeNames } from './overview.ts';
 import { describeProblem } from './problem.ts';
+import { secondWriterProblems } from './second-writer.ts';
 import { untroubledNodes } from './untroubled.ts';
 
 export async function readOverview(cluster: Cluster): Promise<Overview> {
-  const [overview, plain] = await Promise.all([
+  const [nodes, plain] = await Promise.all([
     readNodes(cluster),
     Promise.all(plainContainers(cluster).map((each) => observe(cluster, each))),
   ]);
+  const overview = { ...nodes, problems: [...secondWriterProblems(cluster), ...nodes.problems] };
   if (plain.length === 0) return overview;
   const lines = plain.map(({ container, exitCode }) => {
     const { node, service = node } = container;

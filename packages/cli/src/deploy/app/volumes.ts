@@ -5,7 +5,7 @@ import { parseComposeOrigin } from '../../model/compose-origin.ts';
 import type { EngineContainer } from '../../model/engine-container.ts';
 import { CliError } from '../../model/errors.ts';
 import { CLUSTER_LABEL } from '../../model/labels.ts';
-import { isReadOnlyVolume, volumeSource } from '../../model/mounts.ts';
+import { writtenSources } from '../../model/mounts.ts';
 import { ONE_OFF_LABEL } from '../../model/one-off.ts';
 import { isRunning } from '../compose/services.ts';
 import { type ServiceKey, serviceContainers } from '../converge/target.ts';
@@ -32,10 +32,7 @@ export async function requireUsableVolumes({ volumes, services }: App, cluster: 
     ({ id, labels }) => !own.some((each) => each.id === id) && labels[ONE_OFF_LABEL] === undefined,
   );
   for (const { service, role, spec } of services) {
-    const written = Object.values(spec.volumes ?? {}).filter((volume) => !isReadOnlyVolume(volume));
-    for (const source of written
-      .flatMap((volume) => volumeSource(volume) ?? [])
-      .filter((each) => !mounted.has(each))) {
+    for (const source of writtenSources(spec.volumes).filter((each) => !mounted.has(each))) {
       rejectOtherWriter({ service, role }, source, others, name);
     }
   }

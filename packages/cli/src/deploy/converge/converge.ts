@@ -17,7 +17,7 @@ import type { DesiredNodes } from '../reconcile/plan-nodes.ts';
 import { keptVolumesText, unusedVolumes } from '../volumes/unused.ts';
 import type { Change } from './changes.ts';
 import { planStages } from './stages.ts';
-import { blocks, routeHolders } from './succession.ts';
+import { blocks, rejectHandovers, routeHolders } from './succession.ts';
 import { containersOf, isSameService, type ServiceTarget, serviceContainers } from './target.ts';
 
 export interface Convergence {
@@ -41,7 +41,7 @@ type Resolved = ServiceTarget & { readonly imageId: string };
 /**
  * A failed step rolls itself back. The steps before it stay.
  *
- * @throws CliError `JOB_FAILED`, and as `Orchestrator.apply`
+ * @throws CliError `JOB_FAILED`, `VOLUME_IN_USE`, and as `Orchestrator.apply`
  */
 export async function converge(
   { targets: given, changes, balancers, secrets, runsHooks }: Convergence,
@@ -50,6 +50,7 @@ export async function converge(
   host: ImageHost,
 ): Promise<void> {
   const cluster = await orchestrator.read();
+  rejectHandovers(given, serviceContainers(cluster));
   await orchestrator.finishJobs(cluster);
   const targets = await withImageIds(given, cluster, host);
   const changedNodes = targets.filter(
@@ -80,7 +81,7 @@ export async function converge(
       const current = await orchestrator.read();
       const ofRole = (role: string) => stage.targets.filter((each) => each.role === role);
       const plain = ofRole('plain').map((each) => desiredPlain(each, targets));
-      const services = ofRole('backend').map((each) => desiredNodes(each, current, rollout));
+      const services = ofRole('backend').map((each) => desiredNodes(each, current, rollout, !runsHooks));
       const successors = stage.targets.filter((each) => routeHolders(each, current.containers).length > 0);
       await orchestrator.apply({ plain, services, together: true }, current, {
         ...options,
@@ -153,8 +154,10 @@ function desiredNodes(
   { service, count, spec, imageId }: Resolved,
   { containers }: Cluster,
   options: ConvergeOptions,
+  isRollback: boolean,
 ): DesiredNodes {
-  const { order = spec.extras?.updateOrder, 'at-a-time': atATime } = options;
+  // An earlier release cannot vouch that the running one tolerates a second writer.
+  const { order = isRollback ? undefined : spec.extras?.updateOrder, 'at-a-time': atATime } = options;
   return {
     service,
     count,

@@ -1,13 +1,15 @@
 /** What a service takes over from others, such as after it was renamed. */
+
 import { INTERNAL_ROUTE } from '@rollcall/membership';
 import type { FoundContainer } from '../../model/container.ts';
-import { volumeSource } from '../../model/mounts.ts';
+import { CliError } from '../../model/errors.ts';
+import { volumeSource, writtenSources } from '../../model/mounts.ts';
 import { safeOrder } from '../../model/safe-order.ts';
-import type { ServiceTarget } from './target.ts';
+import { containersOf, type ServiceTarget } from './target.ts';
 
 /** Whether the containers of an obsolete service must stop before a service takes their name, host ports or data. */
 export function blocks(obsolete: readonly FoundContainer[], { service, spec }: ServiceTarget): boolean {
-  const isExclusive = safeOrder(obsolete, obsolete) === 'stop-first';
+  const isExclusive = safeOrder(obsolete, obsolete, spec) === 'stop-first';
   const written = obsolete.flatMap(({ mounts }) =>
     mounts.filter(({ isWritable }) => isWritable).map(({ source }) => source),
   );
@@ -31,4 +33,36 @@ export function routeHolders(
   return containers.filter(
     (each) => each.service !== service && each.spec?.routes?.some((route) => routes.includes(route)),
   );
+}
+
+/**
+ * Services are replaced independently, and each restarts its old container after a failure. So data cannot move safely
+ * from a plain container to another service while both remain.
+ *
+ * @throws CliError `VOLUME_IN_USE`
+ */
+export function rejectHandovers(
+  targets: readonly ServiceTarget[],
+  containers: readonly FoundContainer[],
+): void {
+  const services = targets
+    .filter(({ spec }) => !spec.isJob)
+    .map((target) => {
+      const before = containersOf(target, containers).flatMap(({ spec }) => writtenSources(spec?.volumes));
+      const after = target.count > 0 ? writtenSources(target.spec.volumes) : [];
+      return { ...target, before, after };
+    });
+  for (const { service, before, after } of services.filter(({ role }) => role === 'plain')) {
+    for (const source of before.filter((each) => !after.includes(each))) {
+      const taker = services.find((each) => each.after.includes(source) && !each.before.includes(source));
+      if (!taker) continue;
+      throw new CliError(
+        'VOLUME_IN_USE',
+        `${taker.service} cannot take over ${source} while ${service} writes to it`,
+        {
+          advice: `Run \`rollcall down --service ${service}\`, which keeps the data, and then run this command again.`,
+        },
+      );
+    }
+  }
 }

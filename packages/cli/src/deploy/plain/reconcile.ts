@@ -8,7 +8,7 @@ import { plainContainers } from '../../model/labels.ts';
 import { defaultPrefix, freeNames } from '../../model/names.ts';
 import type { DeployContext } from '../context.ts';
 import { followToExit } from '../follow-to-exit.ts';
-import { create, remove, start, stop } from '../reconcile/lifecycle.ts';
+import { create, remove, retire, start, stop } from '../reconcile/lifecycle.ts';
 import { untilPlainReady } from './ready.ts';
 
 export interface DesiredPlain extends Pick<DesiredContainer, 'spec' | 'imageId'> {
@@ -41,7 +41,7 @@ export async function reconcilePlain(desired: DesiredPlain, context: DeployConte
   const old = found.filter((each) => each !== current);
   const container = current ?? (await createSuccessor(desired, old, context));
   try {
-    for (const each of old) if (await stop(each, context)) context.progress.done(each.node, 'stopped');
+    for (const each of old) if (await retire(each, context)) context.progress.done(each.node, 'stopped');
     await start(container, context);
     await untilPlainReady(container, desired.mustBeHealthy, context);
   } catch (error) {
@@ -90,6 +90,8 @@ async function rollBack(
     const [oldest] = old.toSorted((a, b) => a.createdAt.getTime() - b.createdAt.getTime());
     const now = await containersNow(service, context);
     for (const each of now.filter(({ id }) => id === failed.id)) await remove(each, 'rollback', context);
+    for (const each of now.filter(({ id }) => id !== failed.id && id !== oldest?.id))
+      await retire(each, context);
     for (const each of now.filter(({ id }) => id === oldest?.id)) {
       await start(each, context);
       await untilPlainReady(each, mustBeHealthy, context);

@@ -6,6 +6,7 @@ import { secretPath } from '../../cluster/secrets.ts';
 import { stopSeconds } from '../../engine/create-options.ts';
 import { plainAliases } from '../../engine/extra-options.ts';
 import { healthOverride } from '../../engine/health-file.ts';
+import { restartPolicyOf } from '../../engine/restart-policy.ts';
 import { resolveUserId } from '../../engine/user.ts';
 import { type DesiredContainer, displayName, type FoundContainer, isLive } from '../../model/container.ts';
 import { extraNetworks } from '../../model/networks.ts';
@@ -74,6 +75,7 @@ export async function createAndStart(container: DesiredContainer, context: Deplo
 export async function start(container: FoundContainer, context: DeployContext): Promise<void> {
   const { id, role, spec } = container;
   if (role === 'balancer') await openPorts(id, context);
+  await restoreRestartPolicy(container, context);
   if (isLive(container)) return;
   // The command that created it may have been interrupted before this.
   const missing = spec?.networks?.filter((network) => !container.networks.includes(network)) ?? [];
@@ -95,6 +97,30 @@ export async function stop(container: FoundContainer, { engine, progress }: Depl
   await engine.stop(id);
   const { exitCode } = await engine.life(id);
   return `${role === 'backend' ? 'drained, ' : ''}stopped${exitCode === 0 ? '' : `, ${exitText(exitCode)},`}`;
+}
+
+/**
+ * Stops a container whose successor must run alone, and keeps a reboot from starting it. Docker otherwise starts a
+ * stopped container whose policy is `always` or `on-failure`, and any that exited without `docker stop`. It never starts
+ * one that has not run yet, such as the successor (`restore` in moby's daemon/daemon.go).
+ *
+ * @returns as `stop`
+ */
+export async function retire(container: FoundContainer, context: DeployContext): Promise<string> {
+  const { id, compose } = container;
+  const how = await stop(container, context);
+  const policy = await context.engine.setRestartPolicy(id, 'no');
+  if (compose && policy !== undefined) context.restartPolicies.set(id, policy);
+  return how;
+}
+
+/** Reverts that part of `retire`. */
+export async function restoreRestartPolicy(
+  { id, role, spec, compose }: FoundContainer,
+  { engine, restartPolicies }: DeployContext,
+): Promise<void> {
+  const policy = compose ? restartPolicies.get(id) : restartPolicyOf(spec?.extras);
+  if (role !== 'balancer' && policy !== undefined) await engine.setRestartPolicy(id, policy);
 }
 
 function exitText(exitCode: number): string {
@@ -137,7 +163,7 @@ export async function untilIdle(
   }
 }
 
-/** Reverts `drain` or `stop`. */
+/** Reverts `drain`, `stop` or `retire`. */
 export async function restoreNode(container: FoundContainer, context: DeployContext): Promise<void> {
   if (isLive(container) && container.role === 'backend') await setDrained(context.engine, container, false);
   else await start(container, context);

@@ -46,7 +46,7 @@ export function planNodes(
   const outdated = slots.filter(
     ({ first }) => !isCurrent(first) && (isLive(first) || first.mounts.some(isAnonymous)),
   );
-  const orderFor = (old: readonly FoundContainer[]) => desired.order ?? safeOrder(old, found);
+  const orderFor = (old: readonly FoundContainer[]) => desired.order ?? safeOrder(old, found, desired.spec);
   const staying = current.slice(0, count);
   // Going back to a stopped node is a replacement, too, if it must not run alongside the one that took its slot.
   const mustStopFirst = ({ first, more }: Slot) =>

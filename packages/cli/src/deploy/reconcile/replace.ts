@@ -8,7 +8,17 @@ import { createWatches, readyNow, untilReady, type Verification } from '../readi
 import { ResponseWatch } from '../responses/watch.ts';
 import { all } from './all.ts';
 import { holdingRequests } from './hold.ts';
-import { create, createAndStart, drain, refreshed, remove, start, stop, untilIdle } from './lifecycle.ts';
+import {
+  create,
+  createAndStart,
+  drain,
+  refreshed,
+  remove,
+  retire,
+  start,
+  stop,
+  untilIdle,
+} from './lifecycle.ts';
 import { type Phase, planPhases } from './phases.ts';
 import { type Attempt, rollBack } from './rollback.ts';
 import type { Batch } from './steps.ts';
@@ -126,7 +136,7 @@ async function startFirst(
     await all(old, (container) => drain(container, context));
     return;
   }
-  attempt.stopping = all(old, (container) => stopAndReport(container, context));
+  attempt.stopping = all(old, (container) => stopAndReport(stop, container, context));
   await (phase.overlapsNext ? untilIdle(old, attempt.stopping, context) : attempt.stopping);
 }
 
@@ -147,13 +157,17 @@ async function stopFirst(
   }
   // An interruption is not checked for between these two steps, because it would leave the service without a node.
   context.signal.throwIfAborted();
-  await all(batch.old, (container) => stopAndReport(container, context));
+  await all(batch.old, (container) => stopAndReport(retire, container, context));
   await all(successors, (container) => start(container, context));
   await untilReady(attempt.newNodes, context, verification);
 }
 
-async function stopAndReport(container: FoundContainer, context: DeployContext): Promise<void> {
-  const how = await stop(container, context);
+async function stopAndReport(
+  action: typeof stop,
+  container: FoundContainer,
+  context: DeployContext,
+): Promise<void> {
+  const how = await action(container, context);
   if (how) context.progress.done(displayName(container), how.replace(/,$/, ''));
 }
 

@@ -3,7 +3,7 @@ import type { FoundContainer } from '../../model/container.ts';
 import type { DeployContext } from '../context.ts';
 import { untilPlainReady } from '../plain/ready.ts';
 import type { Pacing } from '../reconcile/batches.ts';
-import { stop } from '../reconcile/lifecycle.ts';
+import { restoreRestartPolicy, stop } from '../reconcile/lifecycle.ts';
 import { apply, requireFreeNames } from '../reconcile/reconcile.ts';
 import { stepSpecs } from '../reconcile/steps.ts';
 import { planRestart } from './plan.ts';
@@ -28,6 +28,7 @@ async function restartPlain(container: FoundContainer, context: DeployContext): 
   context.signal.throwIfAborted();
   // An interruption is not checked for between these two steps, because it would leave the container stopped.
   await stop(container, context);
+  await restoreRestartPolicy(container, context);
   await context.engine.start(container.id);
   context.progress.done(container.node, 'restarted');
   await untilPlainReady(container, false, context);

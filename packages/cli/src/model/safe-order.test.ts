@@ -1,0 +1,14 @@
+import { expect, it } from 'vitest';
+import { safeOrder } from './safe-order.ts';
+import { foundContainer } from './test-containers.ts';
+
+it.each([
+  ['start-first', 'start-first', 'start-first'],
+  ['start-first', undefined, 'stop-first'],
+  [undefined, 'start-first', 'stop-first'],
+  ['stop-first', 'start-first', 'stop-first'],
+])('a writer with the order %s and a successor with %s are replaced %s', (before, after, order) => {
+  const mounts = [{ type: 'volume', source: 'data', path: '/data', isWritable: true }];
+  const nodes = [foundContainer('s1', { mounts, spec: { extras: { updateOrder: before } } })];
+  expect(safeOrder(nodes, nodes, { extras: { updateOrder: after } })).toBe(order);
+});
