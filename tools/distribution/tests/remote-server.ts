@@ -1,9 +1,10 @@
-import type { ContainerOptions, Stage } from '@rollcall/testkit';
-import { hostImage, NestedEngine } from './nested-engine.ts';
-import { SSHD, SshServer } from './ssh-server.ts';
+import { type Stage, until } from '@rollcall/testkit';
+import { hostImage, NestedEngine, type NestedEngineOptions } from './nested-engine.ts';
+import { LOG, SSHD, SshServer } from './ssh-server.ts';
 
 /** The rule has no target, so it only counts. */
 const PREPARE = `iptables --append INPUT --protocol tcp --dport 22
+rm -f ${LOG}
 ${SSHD.join(' ')} &`;
 
 /** A server with only Docker and sshd: a container, which the stage removes with everything on its engine. */
@@ -16,11 +17,14 @@ export class RemoteServer {
   /** @param ports the server's ports that this machine needs to reach */
   static async start(
     stage: Stage,
-    { ports = [], ...networking }: Pick<ContainerOptions, 'ports' | 'network' | 'aliases'> = {},
+    {
+      ports = [],
+      ...options
+    }: Pick<NestedEngineOptions, 'ports' | 'network' | 'aliases' | 'dataDirectory'> = {},
   ): Promise<RemoteServer> {
     const engine = await NestedEngine.start(stage, {
       image: await hostImage(stage),
-      ...networking,
+      ...options,
       ports: [22, ...ports],
       prepare: PREPARE,
     });
@@ -50,6 +54,16 @@ export class RemoteServer {
    */
   async shell(script: string): Promise<string> {
     return await this.#engine.run('sh', '-c', script);
+  }
+
+  /** Cuts the power and boots again, which needs a `dataDirectory`. Docker responds once it has started its containers. */
+  async reboot(): Promise<void> {
+    const { container } = this.#engine;
+    await container.kill();
+    await container.waitForExit();
+    await container.start();
+    await until('the engine after a reboot', () => this.shell('docker info'), { limitMs: 300_000 });
+    await this.#ssh.followRestart();
   }
 
   /** Breaks every SSH connection. */

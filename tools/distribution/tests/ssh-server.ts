@@ -1,11 +1,11 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
-import { basename, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { entriesOf } from '@rollcall/docker';
 import { type Stage, type TestContainer, until } from '@rollcall/testkit';
 import { hostImage } from './nested-engine.ts';
 
 /** A login is in this file before its session starts, whereas the container's log lags behind. */
-const LOG = '/sshd.log';
+export const LOG = '/sshd.log';
 
 /** Penalties would lock the tests out after those that fail to log in. */
 export const SSHD = ['/usr/sbin/sshd', '-D', '-E', LOG, '-o', 'PerSourcePenalties=no'];
@@ -71,6 +71,13 @@ export class SshServer {
   private constructor(container: TestContainer, bin: string) {
     this.#container = container;
     this.bin = bin;
+  }
+
+  /** A container that has restarted publishes another port. */
+  async followRestart(): Promise<void> {
+    const directory = dirname(this.bin);
+    await writeFile(join(directory, 'config'), clientConfig(directory, this.#container.port(22)));
+    await untilListening(this.#container);
   }
 
   /** The number of successful logins so far. */

@@ -3,6 +3,8 @@ import { Project } from '../deploy/app/file/project.ts';
 import { locateCluster } from '../deploy/app/locate.ts';
 import { deployComposed } from '../deploy/compose/deploy.ts';
 import { applyAsRelease } from '../deploy/releases/apply.ts';
+import { History } from '../deploy/releases/history.ts';
+import { dataRisks } from '../deploy/risks/services.ts';
 import type { Engine } from '../engine/engine.ts';
 import { nodeImage } from '../images/wrap/node-image.ts';
 import { type FoundContainer, isLive } from '../model/container.ts';
@@ -10,6 +12,7 @@ import { counted } from '../model/counted.ts';
 import { CliError } from '../model/errors.ts';
 import { currentPrefix, groupBySlot, serviceNodes } from '../model/nodes.ts';
 import { DEFAULT_SERVICE } from '../model/service-variables.ts';
+import { confirmAt } from './confirm.ts';
 import { deployFile } from './deploy-file.ts';
 import { openClusterAt } from './open-cluster.ts';
 import {
@@ -20,6 +23,7 @@ import {
   renewAnonVolumes,
   rolloutOptions,
   serviceName,
+  yes,
 } from './options/common-options.ts';
 import { flag, group, list, single, type ValuesOf } from './options/options.ts';
 import { type CommandHost, defineCommand } from './parser/command.ts';
@@ -41,6 +45,7 @@ const options = {
     'renew-anon-volumes': renewAnonVolumes,
   }),
   'dry-run': dryRun,
+  yes,
   compose: flag({ description: 'Deploy to a project that `docker compose up` has started' }),
   service: serviceName({ description: 'Service to deploy IMAGE to', defaultText: DEFAULT_SERVICE }),
   ...clusterOptions,
@@ -53,6 +58,8 @@ export const deploy = defineCommand({
     'Without an IMAGE, the command reads the Compose file, builds its images, prints a plan, ships the images to ' +
       'the host in x-rollcall, runs before-deploy, and changes the services in depends_on order. If a service ' +
       'fails, all of them are rolled back.',
+    'The plan marks destructive or surprising steps with "!", and you confirm them on a terminal. A script gets a ' +
+      'warning instead, or fails without --yes if the app has `protect: true`.',
     'New nodes start first, under new names. Once they have stayed healthy for --watch seconds, the old nodes' +
       ' are drained, and removed after the new ones have served alone for the same time. A node with an exclusive ' +
       'writable volume stops before its successor starts, and the balancers hold its requests in the meantime.',
@@ -101,9 +108,12 @@ export const deploy = defineCommand({
       atATime,
       order,
     };
+    const state = { cluster: found, history: await History.read(found) };
+    const risks = await dataRisks([{ ...desired, role: 'backend' }], found);
+    await confirmAt(location, risks, { ...state, yes: values.yes }, host);
     const isChanged = await applyAsRelease(
       { services: [desired] },
-      found,
+      state,
       orchestrator,
       limits,
       host.progress,

@@ -2,12 +2,20 @@ import { allContainers, type Cluster, readCluster } from '../cluster/cluster.ts'
 import { rejectComposeCluster } from '../cluster/compose-guard.ts';
 import { otherClusters } from '../cluster/lookup.ts';
 import { readOverview } from '../cluster/overview/read-overview.ts';
+import { locateCluster } from '../deploy/app/locate.ts';
 import { removeOneOffs } from '../deploy/one-off/remove.ts';
 import type { Orchestrator } from '../deploy/orchestrator.ts';
 import { removeUnusedHolders } from '../deploy/ports/holders.ts';
 import { disconnectApps } from '../deploy/reconcile/sidecars.ts';
 import { History } from '../deploy/releases/history.ts';
-import { type KeptVolume, keptVolumesText, unusedVolumes } from '../deploy/volumes/unused.ts';
+import { writtenMounts } from '../deploy/risks/data.ts';
+import { downRisks } from '../deploy/risks/down.ts';
+import {
+  externalVolumes,
+  type KeptVolume,
+  keptVolumesText,
+  unusedVolumes,
+} from '../deploy/volumes/unused.ts';
 import { certificatesVolume } from '../engine/create-options.ts';
 import type { Engine, EngineNetwork } from '../engine/engine.ts';
 import { didYouMean } from '../model/closest.ts';
@@ -15,8 +23,9 @@ import { isLive } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
 import { CLUSTER_LABEL, plainContainers } from '../model/labels.ts';
 import { ipv6NetworkName } from '../model/networks.ts';
-import { openCluster } from './open-cluster.ts';
-import { clusterOptions, serviceName } from './options/common-options.ts';
+import { confirmAt } from './confirm.ts';
+import { openClusterAt } from './open-cluster.ts';
+import { clusterOptions, serviceName, yes } from './options/common-options.ts';
 import { flag } from './options/options.ts';
 import { type CommandHost, defineCommand } from './parser/command.ts';
 
@@ -28,10 +37,13 @@ export const down = defineCommand({
       ' keep running, your images are kept, and so are volumes unless you pass --volumes. The release history is deleted.',
     'With --service, the command drains and removes the nodes of that service and releases its routes. To ' +
       'keep the routes, use `rollcall scale 0 --service NAME` instead.',
+    "On a terminal, you confirm the removal of a remote cluster or of an app from a Compose file, and type the app's name " +
+      'to delete volumes. A script gets a warning instead, or fails without --yes if the app has `protect: true`.',
   ],
   options: {
     service: serviceName({ description: 'Remove only this service' }),
     volumes: flag({ description: 'Also delete the named and anonymous volumes of the removed containers' }),
+    yes,
     ...clusterOptions,
   },
   examples: [
@@ -42,7 +54,8 @@ export const down = defineCommand({
   locks: true,
   async run(values, host) {
     const { service, volumes } = values;
-    const orchestrator = await openCluster(values, host);
+    const location = await locateCluster({ cluster: values.cluster, files: values.file }, host);
+    const orchestrator = await openClusterAt(location, host);
     const found = await orchestrator.read();
     await rejectComposeCluster(found);
     const { name, engine } = found;
@@ -51,11 +64,16 @@ export const down = defineCommand({
       host.stderr.write([`there is no cluster "${name}"`, ...otherClusters(found), ''].join('\n'));
       return;
     }
+    const history = await History.read(found);
+    const risks = downRisks({ service, deletesVolumes: volumes, releases: history.releases.length }, found);
+    await confirmAt(location, risks, { cluster: found, history, yes: values.yes }, host);
+    if (!volumes) await recordLeftData(service, found, history);
     if (!engine.isLocal) host.progress.print(`Removing ${service ?? name} at ${engine.host}\n`);
     try {
       if (service === undefined) {
         await orchestrator.swarm?.removeTasks(!volumes);
         await removeContainers(await orchestrator.read(), host);
+        await history.discard();
         await orchestrator.swarm?.removeKeys(!volumes);
         // This comes last, because the next run finds an interrupted cluster by its network.
         for (const network of networks) await removeNetwork(engine, network);
@@ -72,14 +90,25 @@ async function removeContainers(found: Cluster, host: CommandHost): Promise<void
   await removeOneOffs(found, host);
   await stopAll(found, host);
   await disconnectApps(found.containers, found);
-  await History.discard(found);
+}
+
+/** Lets the next deploy notice that a service does not return to its volumes. */
+async function recordLeftData(only: string | undefined, found: Cluster, history: History): Promise<void> {
+  const removed = allContainers(found).filter(
+    ({ service, spec }) => spec?.isFromFile && !spec.isJob && (only === undefined || service === only),
+  );
+  const volumes = removed.flatMap(({ service = '', ...container }) =>
+    writtenMounts([container]).flatMap((mount) => (mount.type === 'volume' ? [{ ...mount, service }] : [])),
+  );
+  const { app } = history;
+  if (volumes.length > 0) await history.setApp({ ...app, left: [...(app.left ?? []), ...volumes] });
 }
 
 /** Lists or deletes the volumes of the removed containers. */
 async function settleVolumes(found: Cluster, shouldDelete: boolean, { stdout }: CommandHost): Promise<void> {
   const kept: KeptVolume[] = [];
   const before = allContainers(found);
-  const external = before.flatMap(({ spec }) => spec?.extras?.externalVolumes ?? []);
+  const external = externalVolumes(before);
   for (const volume of unusedVolumes(before, allContainers(await readCluster(found)))) {
     const { source } = volume;
     if (shouldDelete && !external.includes(source)) {

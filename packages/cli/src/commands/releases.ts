@@ -13,7 +13,8 @@ export const releases = defineCommand({
   summary: 'List recent releases',
   details: [
     `Every deploy that changes a service creates a release. The engine keeps the last ${KEPT_RELEASES}, with their images. ` +
-      'A "+" after the commit means that there were uncommitted changes.',
+      'Each shows who deployed it, and from which files. A "+" after the commit means that there were uncommitted ' +
+      'changes, or that a Compose file was not in Git.',
   ],
   options: { json, ...clusterOptions },
   examples: [['Show what was deployed, and when', 'rollcall releases']],

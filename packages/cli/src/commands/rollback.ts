@@ -1,14 +1,17 @@
 import type { Cluster } from '../cluster/cluster.ts';
 import { requireBalancer, requireCluster } from '../cluster/lookup.ts';
+import { locateCluster } from '../deploy/app/locate.ts';
 import { convergeOrRestore } from '../deploy/releases/all-or-nothing.ts';
 import { History } from '../deploy/releases/history.ts';
 import type { Release } from '../deploy/releases/release.ts';
 import { planRestoration } from '../deploy/releases/restore.ts';
+import { rollbackRisks } from '../deploy/risks/deploy.ts';
 import { CliError } from '../model/errors.ts';
-import { rollbackPlanText } from '../output/plan-text.ts';
+import { risksText, rollbackPlanText } from '../output/plan-text.ts';
 import { createPaint } from '../output/text.ts';
-import { openCluster } from './open-cluster.ts';
-import { clusterOptions, dryRun, rolloutOptions } from './options/common-options.ts';
+import { confirmAt } from './confirm.ts';
+import { openClusterAt } from './open-cluster.ts';
+import { clusterOptions, dryRun, rolloutOptions, yes } from './options/common-options.ts';
 import { single } from './options/options.ts';
 import { defineCommand } from './parser/command.ts';
 
@@ -31,6 +34,7 @@ export const rollback = defineCommand({
     'dry-run': dryRun,
     'ready-limit': rolloutOptions['ready-limit'],
     watch: rolloutOptions.watch,
+    yes,
     ...clusterOptions,
   },
   examples: [
@@ -40,7 +44,8 @@ export const rollback = defineCommand({
   locks: true,
   async run(values, host) {
     const { stdout, progress } = host;
-    const orchestrator = await openCluster(values, host);
+    const location = await locateCluster({ cluster: values.cluster, files: values.file }, host);
+    const orchestrator = await openClusterAt(location, host);
     const found = await requireCluster(await orchestrator.read());
     requireBalancer(found);
     const history = await History.read(found);
@@ -48,9 +53,12 @@ export const rollback = defineCommand({
     const release = await chooseRelease(values.release, history, found);
     const restoration = await planRestoration(release, found);
     const heading = `Plan for ${found.name} at ${found.engine.host}, from release ${release.number}:`;
-    stdout.write(rollbackPlanText(heading, restoration, createPaint(stdout)));
+    const risks = await rollbackRisks(restoration, release.number, found);
+    const paint = createPaint(stdout);
+    stdout.write(rollbackPlanText(heading, restoration, paint) + risksText(risks, paint));
     for (const note of restoration.notes) progress.warn(note);
     if (values['dry-run']) return;
+    await confirmAt(location, risks, { cluster: found, history, yes: values.yes, isInPlan: true }, host);
     // This comes first, so that the same command resumes an interrupted rollback.
     await history.setCurrent(release);
     try {

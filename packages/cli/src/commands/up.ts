@@ -9,6 +9,8 @@ import { affectedServices, DEFAULT_NODES, desiredNodes } from '../deploy/desired
 import { withSettings } from '../deploy/desired/service-settings.ts';
 import type { DesiredNodes } from '../deploy/reconcile/plan-nodes.ts';
 import { applyAsRelease } from '../deploy/releases/apply.ts';
+import { History } from '../deploy/releases/history.ts';
+import { dataRisks } from '../deploy/risks/services.ts';
 import { isDatabase, readStorage } from '../deploy/volumes/stateful.ts';
 import { nodeImage } from '../images/wrap/node-image.ts';
 import { counted } from '../model/counted.ts';
@@ -19,6 +21,7 @@ import { serviceNodes } from '../model/nodes.ts';
 import { DEFAULT_SERVICE } from '../model/service-variables.ts';
 import { resultText } from '../output/result-text.ts';
 import { createPaint } from '../output/text.ts';
+import { confirmAt } from './confirm.ts';
 import { openClusterAt, requireSingleHost } from './open-cluster.ts';
 import { balancerOptions, portOptions } from './options/balancer-options.ts';
 import {
@@ -31,6 +34,7 @@ import {
   routes,
   serviceName,
   settings,
+  yes,
 } from './options/common-options.ts';
 import { group, integer, single } from './options/options.ts';
 import { pickRunOptions, runOptions } from './options/run-options.ts';
@@ -74,6 +78,7 @@ export const up = defineCommand({
     ...group('Container options', { env, 'env-rm': envRemoval, ...runOptions }),
     ...group('Balancer options', balancerOptions),
     ...group('Rollout options', { ...rolloutOptions, 'renew-anon-volumes': renewAnonVolumes }),
+    yes,
     ...clusterOptions,
   },
   examples: [
@@ -150,11 +155,14 @@ export const up = defineCommand({
     );
     await requireFreeRoute(services, found);
     const balancers = await desiredBalancers(values, routed ?? [], found, host);
+    const state = { cluster: found, history: await History.read(found) };
+    const targets = services.map((each) => ({ ...each, role: 'backend' as const }));
+    await confirmAt(location, await dataRisks(targets, found), { ...state, yes: values.yes }, host);
 
     const applyOptions = { ...values, secrets: secrets?.texts, waitForAll: true };
     const isChanged = await applyAsRelease(
       { balancers, services },
-      found,
+      state,
       orchestrator,
       applyOptions,
       host.progress,

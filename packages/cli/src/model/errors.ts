@@ -21,6 +21,8 @@ const EXIT_CODES = {
   COMPOSE_FAILED: EXIT.failed,
   COMPOSE_UNFIT: EXIT.failed,
   APP_FILE_INVALID: EXIT.failed,
+  NOT_CONFIRMED: EXIT.failed,
+  APP_TAKEN: EXIT.failed,
   JOB_FAILED: EXIT.failed,
   RELEASE_UNKNOWN: EXIT.failed,
   VOLUME_ABSENT: EXIT.failed,

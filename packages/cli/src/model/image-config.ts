@@ -8,6 +8,7 @@ export interface ImageConfig {
   readonly Cmd?: readonly string[] | null | undefined;
   readonly Env?: readonly string[] | null | undefined;
   readonly ExposedPorts?: Readonly<Record<string, unknown>> | null | undefined;
+  readonly Volumes?: Readonly<Record<string, unknown>> | null | undefined;
   readonly Healthcheck?: Healthcheck | null | undefined;
   readonly StopSignal?: string | null | undefined;
   readonly Shell?: readonly string[] | null | undefined;

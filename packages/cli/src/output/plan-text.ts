@@ -3,6 +3,7 @@
 import type { AppPlan } from '../deploy/app/plan.ts';
 import { type Change, isDeployed } from '../deploy/converge/changes.ts';
 import type { ServiceTarget } from '../deploy/converge/target.ts';
+import type { Risk } from '../deploy/risks/risk.ts';
 import { abbreviate } from '../model/abbreviate.ts';
 import type { Spec } from '../model/container.ts';
 import { counted } from '../model/counted.ts';
@@ -44,6 +45,13 @@ export function rollbackPlanText(
 ): string {
   const rows = changes.flatMap((change) => serviceRows(change, targets, false));
   return `${heading}\n${rows.length === 0 ? '  No changes.\n' : rowsText(rows, paint)}`;
+}
+
+/** The lines that follow a plan, one for each destructive or surprising step. */
+export function risksText(risks: readonly Risk[], paint: Paint): string {
+  return risks
+    .map(({ kind, text }) => `  ${paint(kind === 'change' ? 'yellow' : 'red', `! ${text}`)}\n`)
+    .join('');
 }
 
 function serviceRows(change: Change, targets: readonly ServiceTarget[], runsHooks: boolean): Row[] {

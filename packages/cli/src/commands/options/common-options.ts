@@ -108,6 +108,11 @@ export const envRemoval = list(
 
 export const dryRun = flag({ description: 'Print the plan without applying it' });
 
+export const yes = flag({
+  alias: 'y',
+  description: 'Confirm destructive or surprising steps without a prompt',
+});
+
 export const json = flag({ description: 'Print JSON' });
 
 export function batchSize<Fallback = undefined>(settings: Omit<ValueHelp<Fallback>, 'description'>) {

@@ -1,7 +1,5 @@
 /** Carries out the plan for an app. */
 
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { ImageHost } from '../../images/obtain.ts';
 import type { Change } from '../converge/changes.ts';
@@ -9,6 +7,8 @@ import type { ConvergeOptions } from '../converge/converge.ts';
 import { containersOf, serviceContainers } from '../converge/target.ts';
 import type { Orchestrator } from '../orchestrator.ts';
 import { convergeOrRestore } from '../releases/all-or-nothing.ts';
+import type { AppRecord } from '../releases/app-record.ts';
+import type { History } from '../releases/history.ts';
 import { NextRelease } from '../releases/record.ts';
 import type { Release } from '../releases/release.ts';
 import { withBalancerImages } from './balancers.ts';
@@ -18,22 +18,27 @@ import { createVolumes } from './volumes.ts';
 /**
  * Deploys an app whose images are on the cluster's engine, and records the release.
  *
- * @param found the state that the plan was made for
  * @throws CliError after the services have returned to the current release
  */
 export async function applyApp(
-  { app, project }: LoadedApp,
+  loaded: LoadedApp,
   plan: AppPlan,
-  found: Cluster,
+  { cluster: found, history }: { readonly cluster: Cluster; readonly history: History },
   orchestrator: Orchestrator,
   rollout: ConvergeOptions,
   host: ImageHost,
 ): Promise<Release> {
   const { secrets } = plan;
-  const [next, commit] = await Promise.all([
-    NextRelease.begin(found, plan.targets),
-    readCommit(project.directory),
-  ]);
+  const { app, provenance } = loaded;
+  const next = await NextRelease.begin(found, history, plan.targets);
+  const record = nextRecord(loaded, history.app);
+  // A deploy that fails may leave data to guard. It neither transfers the app nor lifts its protection.
+  const { isProtected, repository = history.current ? undefined : record.repository } = history.app;
+  await history.setApp({
+    ...history.app,
+    isProtected: isProtected || record.isProtected,
+    ...(repository && { repository }),
+  });
   const changes = [...plan.changes, ...unverified(plan, found, next)];
   if (changes.length + plan.balancerChanges.length > 0) {
     const balancers =
@@ -43,9 +48,19 @@ export async function applyApp(
     await createVolumes(app, found);
     const targets = plan.targets.map((target) => ({ ...target, spec: next.stamp(target) }));
     const convergence = { targets, changes, balancers, secrets, runsHooks: true };
-    await convergeOrRestore(convergence, next.history.current, orchestrator, rollout, host);
+    await convergeOrRestore(convergence, history.current, orchestrator, rollout, host);
   }
-  return await next.finish(await orchestrator.read(), commit);
+  const release = await next.finish(await orchestrator.read(), provenance);
+  await history.setApp(record);
+  return release;
+}
+
+/** Only `protect: false` lifts the protection, because an old checkout does not have the key. */
+function nextRecord({ app, checkout }: LoadedApp, stored: AppRecord): AppRecord {
+  // A shallow clone does not know the roots.
+  const isKnown = checkout?.isShallow && checkout.repository.location === stored.repository?.location;
+  const repository = checkout && !isKnown ? checkout.repository : stored.repository;
+  return { isProtected: app.cluster.protect ?? stored.isProtected, ...(repository && { repository }) };
 }
 
 /** A deploy that failed or was interrupted may have left containers that are up to date, but were never ready. */
@@ -63,14 +78,4 @@ function unverified({ targets, changes }: AppPlan, found: Cluster, next: NextRel
       countBefore: count,
       count,
     }));
-}
-
-/** Undefined outside a Git repository. */
-async function readCommit(directory: string): Promise<string | undefined> {
-  try {
-    const words = ['describe', '--always', '--dirty=+', '--exclude=*'];
-    return (await promisify(execFile)('git', words, { cwd: directory })).stdout.trim();
-  } catch {
-    return undefined;
-  }
 }

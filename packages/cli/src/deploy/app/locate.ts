@@ -7,7 +7,7 @@ import { isClusterName } from '../../model/names.ts';
 import { EXTENSION, engineHost, extensionOf } from './file/extension.ts';
 import { issueProblems } from './file/problems.ts';
 import { Project, type ProjectSession } from './file/project.ts';
-import { mappingAt } from './file/values.ts';
+import { boolean, mappingAt } from './file/values.ts';
 
 export interface ClusterLocation {
   readonly name: string;
@@ -16,11 +16,16 @@ export interface ClusterLocation {
   readonly isFromFile: boolean;
   /** The names of the services in the app file. */
   readonly services: readonly string[];
+  /** The directory of the app file, unless the command line names the cluster. */
+  readonly directory?: string;
+  /** Whether the app file protects the cluster, which the server may not know yet. */
+  readonly isProtected?: boolean;
 }
 
 interface Identity {
   readonly name: string;
   readonly host: unknown;
+  readonly protect: unknown;
   readonly services: readonly string[];
 }
 
@@ -42,7 +47,7 @@ export async function locateCluster(
       advice: 'Select a cluster that Compose manages with --cluster PROJECT.',
     });
   }
-  const { name, host, services } = await readIdentity(project);
+  const { name, host, protect, services } = await readIdentity(project);
   const parsed = v.safeParse(engineHost, host);
   project.reject(issueProblems(parsed.issues ?? [], [EXTENSION, 'host']));
   return {
@@ -50,6 +55,9 @@ export async function locateCluster(
     host: (parsed.success && parsed.output) || undefined,
     isFromFile: true,
     services,
+    ...(cluster === undefined && { directory: project.directory }),
+    isProtected:
+      (cluster ?? name) === name && protect !== '' && v.safeParse(boolean, protect).output !== false,
   };
 }
 
@@ -67,9 +75,11 @@ async function readIdentity(project: Project): Promise<Identity> {
 function identityOf(document: unknown): Identity {
   const extension = extensionOf(document);
   const entries = Object.entries(mappingAt(extension));
+  const valueAt = (wanted: string) => entries.find(([key]) => key.toLowerCase() === wanted)?.[1] ?? '';
   return {
     name: String(mappingAt(document)['name'] ?? ''),
-    host: entries.find(([key]) => key.toLowerCase() === 'host')?.[1] ?? '',
+    host: valueAt('host'),
+    protect: valueAt('protect'),
     services: Object.keys(mappingAt(mappingAt(document)['services'])),
   };
 }

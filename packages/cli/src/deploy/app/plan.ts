@@ -21,8 +21,10 @@ import {
 import { whyPortsClose } from '../ports/downtime.ts';
 import { requireOwnNetwork } from '../reconcile/networks.ts';
 import { requireRunnable } from '../reconcile/require-runnable.ts';
+import type { Provenance } from '../releases/release.ts';
 import { balancerNames } from '../swarm/balancer-names.ts';
 import { balancerSpecs } from './balancers.ts';
+import type { Checkout } from './checkout.ts';
 import type { App } from './file/app.ts';
 import { EXTENSION } from './file/extension.ts';
 import type { Problem } from './file/problems.ts';
@@ -58,6 +60,8 @@ export interface LoadedApp {
   readonly app: App;
   readonly project: Project;
   readonly contents: FileContents;
+  readonly checkout: Checkout | undefined;
+  readonly provenance: Provenance;
 }
 
 /** @throws CliError `APP_FILE_INVALID`, or another if the cluster's engine cannot run the app */

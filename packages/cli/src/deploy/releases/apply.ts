@@ -2,8 +2,10 @@ import type { Cluster } from '../../cluster/cluster.ts';
 import { withEqualImages } from '../../images/retention/equal-images.ts';
 import { serviceNodes } from '../../model/nodes.ts';
 import type { Progress } from '../../model/progress.ts';
+import { deployer } from '../app/provenance.ts';
 import type { ApplyOptions, Orchestrator } from '../orchestrator.ts';
 import type { DesiredCluster } from '../reconcile/plan.ts';
+import type { History } from './history.ts';
 import { isUpToDate, NextRelease } from './record.ts';
 
 /**
@@ -13,7 +15,7 @@ import { isUpToDate, NextRelease } from './record.ts';
  */
 export async function applyAsRelease(
   desired: DesiredCluster,
-  found: Cluster,
+  { cluster: found, history }: { readonly cluster: Cluster; readonly history: History },
   orchestrator: Orchestrator,
   options: ApplyOptions,
   progress: Progress,
@@ -29,9 +31,9 @@ export async function applyAsRelease(
       `a Compose file defines ${service}. This change skips its before-deploy, and the next \`rollcall deploy\` reverts it.`,
     );
   }
-  const release = await NextRelease.begin({ ...found, containers }, wanted);
+  const release = await NextRelease.begin({ ...found, containers }, history, wanted);
   const services = wanted.map((each) => ({ ...each, spec: release.stamp(each) }));
   const isChanged = await orchestrator.apply({ ...desired, services }, found, options);
-  await release.finish(await orchestrator.read());
+  await release.finish(await orchestrator.read(), { author: deployer() });
   return isChanged;
 }

@@ -1,13 +1,18 @@
+import { isDeepStrictEqual } from 'node:util';
 import * as v from 'valibot';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { shortName } from '../../images/own-images.ts';
 import { CLUSTER_LABEL } from '../../model/labels.ts';
 import { isReleaseName } from '../../model/release-name.ts';
+import { type AppRecord, parseAppRecord } from './app-record.ts';
 import { type Release, releaseFile } from './release.ts';
 
 export const KEPT_RELEASES = 5;
+const FILES = Array.from({ length: KEPT_RELEASES }, (_, index) => `${index}.json`);
 /** This file holds the number of the current release. */
 const CURRENT = 'current';
+/** This file holds the `AppRecord`. */
+const APP = 'app.json';
 
 type Place = Pick<Cluster, 'name' | 'engine'>;
 
@@ -23,14 +28,31 @@ export class History {
   /** By file name. */
   readonly #releases = new Map<string, Release>();
   #current: number | undefined;
+  #app: AppRecord;
+  /** The app's record as it is stored, which `app` overrides once it is obsolete. */
+  #stored: AppRecord;
 
   static async read(place: Place): Promise<History> {
-    return new History(place, await place.engine.volumes.readFiles(volumeName(place.name)));
+    const { volumes } = place.engine;
+    const history = new History(place, await volumes.readFiles(volumeName(place.name)));
+    const { app, releases } = history;
+    if (app.left) {
+      const exists = await Promise.all(app.left.map(({ source }) => volumes.exists(source)));
+      const left = app.left.filter((_, index) => exists[index]);
+      history.#app = left.length + releases.length > 0 ? { ...app, left } : { isProtected: false };
+    }
+    return history;
   }
 
-  /** Deletes the history of a cluster that has no containers, and the tags of its images. */
-  static async discard(place: Place): Promise<void> {
-    await place.engine.volumes.discard(volumeName(place.name));
+  /**
+   * Deletes the releases of a cluster that has no containers, and the tags of its images. The app's record stays while
+   * it guards data that was left.
+   */
+  async discard(): Promise<void> {
+    const place = this.#place;
+    const { isProtected, repository, left = [] } = this.#app;
+    if (left.length > 0 && (isProtected || repository)) await this.#write(FILES.map((name) => [name, '']));
+    else await place.engine.volumes.discard(volumeName(place.name));
     // Image retention would keep the last wrapped images, which nothing can name without the history.
     await untag(place, (name) => isReleaseName(name.replace(/-node$/, ''), place.name));
   }
@@ -42,6 +64,12 @@ export class History {
       if (parsed.success) this.#releases.set(name, parsed.output);
     }
     this.#current = Number(files.get(CURRENT));
+    this.#stored = parseAppRecord(files.get(APP));
+    this.#app = this.#stored;
+  }
+
+  get app(): AppRecord {
+    return this.#app;
   }
 
   /** The newest first. */
@@ -54,25 +82,42 @@ export class History {
     return this.find(this.#current) ?? this.releases[0];
   }
 
+  /** The current release, or its predecessor from an app file if `rollcall up` or an image has changed that since. */
+  get lastFromFile(): Release | undefined {
+    let release = this.current;
+    while (release && !release.files && !release.commit) release = this.find(release.previous);
+    return release;
+  }
+
   find(number: number | undefined): Release | undefined {
     return this.releases.find((each) => each.number === number);
   }
 
   /** Stores a release as the current one. Call this and the other writing methods under the cluster's lock. */
   async add(release: Release): Promise<void> {
-    const names = Array.from({ length: KEPT_RELEASES }, (_, index) => `${index}.json`);
     // The release that is being replaced is the target of a rollback, however old it is.
     const oldest = this.releases.findLast(({ number }) => number !== release.previous);
     const name =
-      names.find((each) => !this.#releases.has(each)) ??
-      names.find((each) => this.#releases.get(each) === oldest) ??
+      FILES.find((each) => !this.#releases.has(each)) ??
+      FILES.find((each) => this.#releases.get(each) === oldest) ??
       '0.json';
-    await this.#write([[name, JSON.stringify(release)]], release.number);
+    await this.#write([
+      [name, JSON.stringify(release)],
+      [CURRENT, String(release.number)],
+    ]);
+    this.#current = release.number;
     this.#releases.set(name, release);
   }
 
   async setCurrent({ number }: Release): Promise<void> {
-    await this.#write([], number);
+    await this.#write([[CURRENT, String(number)]]);
+    this.#current = number;
+  }
+
+  async setApp(app: AppRecord): Promise<void> {
+    if (!isDeepStrictEqual(app, this.#stored)) await this.#write([[APP, JSON.stringify(app)]]);
+    this.#stored = app;
+    this.#app = app;
   }
 
   /**
@@ -86,12 +131,11 @@ export class History {
     await untag(this.#place, (name) => isReleaseName(name, this.#place.name) && !kept.has(shortName(name)));
   }
 
-  async #write(files: readonly (readonly [string, string])[], current: number): Promise<void> {
+  async #write(files: readonly (readonly [string, string])[]): Promise<void> {
     const { name: cluster, engine } = this.#place;
     const name = volumeName(cluster);
     await engine.volumes.ensure({ name, labels: { [CLUSTER_LABEL]: cluster } });
-    await engine.volumes.writeFiles(name, new Map([...files, [CURRENT, String(current)]]));
-    this.#current = current;
+    await engine.volumes.writeFiles(name, new Map(files));
   }
 }
 

@@ -13,9 +13,10 @@ import {
   serviceContainers,
   serviceKeys,
 } from '../converge/target.ts';
-import { History } from './history.ts';
+import type { History } from './history.ts';
 import {
   isAsReleased,
+  type Provenance,
   type Release,
   type ReleasedService,
   releaseChanges,
@@ -32,20 +33,19 @@ interface Wanted extends ServiceKey {
 
 /** The release that a deploy is about to create. Use it under the cluster's lock. */
 export class NextRelease {
-  readonly history: History;
+  readonly #history: History;
   readonly #number: number;
   readonly #containers: readonly FoundContainer[];
 
   /** First records a state that the history does not know, such as that of a cluster from an earlier version. */
-  static async begin(cluster: Cluster, wanted: readonly Wanted[]): Promise<NextRelease> {
-    const known = await History.read(cluster);
+  static async begin(cluster: Cluster, known: History, wanted: readonly Wanted[]): Promise<NextRelease> {
     const containers = serviceContainers(cluster);
     const last = known.releases[0]?.number ?? 0;
     const unfinished = releasedContainers(containers).filter((each) => isUnfinished(each, known));
     const hasNodes = containers.some(({ role }) => role === 'backend');
     const { current } = known;
     if (unfinished.length === 0 && hasNodes && !(current && runsRelease(containers, current, 'backend'))) {
-      await record(cluster, known, last + 1, undefined);
+      await record(cluster, known, last + 1, {});
     }
     const highest = Math.max(
       known.releases[0]?.number ?? 0,
@@ -60,13 +60,13 @@ export class NextRelease {
   }
 
   private constructor(history: History, number: number, containers: readonly FoundContainer[]) {
-    this.history = history;
+    this.#history = history;
     this.#number = number;
     this.#containers = containers;
   }
 
   isUnfinished(container: FoundContainer): boolean {
-    return isUnfinished(container, this.history);
+    return isUnfinished(container, this.#history);
   }
 
   /** Returns the spec with its release: this one, unless the service is not changing. */
@@ -82,12 +82,12 @@ export class NextRelease {
    *
    * @returns the release that the cluster runs
    */
-  async finish(cluster: Cluster, commit?: string): Promise<Release> {
-    const { current } = this.history;
+  async finish(cluster: Cluster, provenance: Provenance): Promise<Release> {
+    const { current } = this.#history;
     const containers = serviceContainers(cluster);
     if (current && runsRelease(containers, current)) return current;
-    const release = await record(cluster, this.history, this.#number, commit);
-    await this.history.pruneImages(containers.flatMap(({ spec }) => spec?.image ?? []));
+    const release = await record(cluster, this.#history, this.#number, provenance);
+    await this.#history.pruneImages(containers.flatMap(({ spec }) => spec?.image ?? []));
     return release;
   }
 }
@@ -105,7 +105,7 @@ async function record(
   cluster: Cluster,
   history: History,
   number: number,
-  commit: string | undefined,
+  provenance: Provenance,
 ): Promise<Release> {
   const { current } = history;
   const containers = releasedContainers(serviceContainers(cluster));
@@ -130,7 +130,7 @@ async function record(
   const release = {
     number,
     createdAt: new Date().toISOString(),
-    ...(commit !== undefined && { commit }),
+    ...provenance,
     ...(current && { previous: current.number }),
     changes: releaseChanges(current?.services ?? [], services),
     services,

@@ -14,13 +14,29 @@ export interface ReleasedService extends ServiceKey {
   readonly image?: string;
 }
 
+export interface ReleasedFile {
+  /** Relative to the root of the repository; outside one, to the first file's directory. */
+  readonly path: string;
+  /** The SHA-256 of its text, if the checkout did not track it. */
+  readonly untracked?: string;
+}
+
+/** Where a release came from. Rollcall 0.1 recorded only `commit`. */
+export interface Provenance {
+  readonly author?: string;
+  /** The abbreviated Git commit, followed by `+` if there were uncommitted changes. */
+  readonly commit?: string;
+  /** The full ID of that commit, and its time in seconds since the epoch. */
+  readonly head?: { readonly id: string; readonly time: number };
+  /** The Compose files. */
+  readonly files?: readonly ReleasedFile[];
+}
+
 /** The services of a cluster after a deploy. */
-export interface Release {
+export interface Release extends Provenance {
   readonly number: number;
   /** ISO 8601. */
   readonly createdAt: string;
-  /** The Git commit, followed by `+` if there were uncommitted changes. */
-  readonly commit?: string;
   /** The release that it replaced. */
   readonly previous?: number;
   /** What changed from that one. It never includes the value of a variable, a setting or a secret. */
@@ -37,6 +53,9 @@ export const releaseFile: v.GenericSchema<string, Release> = v.pipe(
     number: v.number(),
     createdAt: v.string(),
     commit: v.exactOptional(v.string()),
+    author: v.exactOptional(v.string()),
+    head: v.exactOptional(v.object({ id: v.string(), time: v.number() })),
+    files: v.exactOptional(v.array(v.object({ path: v.string(), untracked: v.exactOptional(v.string()) }))),
     previous: v.exactOptional(v.number()),
     changes: v.array(v.string()),
     services: v.array(

@@ -23,6 +23,11 @@ export function unusedVolumes(
     }));
 }
 
+/** The volumes that the user manages. */
+export function externalVolumes(containers: readonly FoundContainer[]): string[] {
+  return containers.flatMap(({ spec }) => spec?.extras?.externalVolumes ?? []);
+}
+
 /** Names the volumes, and how to reuse or delete them. Empty when there are none. */
 export function keptVolumesText(volumes: readonly KeptVolume[]): string {
   if (volumes.length === 0) return '';

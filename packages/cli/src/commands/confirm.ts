@@ -1,0 +1,112 @@
+/** Every command passes its destructive or surprising steps through here before it changes anything. */
+import { once } from 'node:events';
+import { createInterface } from 'node:readline';
+import type { Readable } from 'node:stream';
+import type { Cluster } from '../cluster/cluster.ts';
+import { Checkout } from '../deploy/app/checkout.ts';
+import type { ClusterLocation } from '../deploy/app/locate.ts';
+import type { History } from '../deploy/releases/history.ts';
+import type { Risk } from '../deploy/risks/risk.ts';
+import { readOwnership, takeoverRisk } from '../deploy/risks/source.ts';
+import { CliError } from '../model/errors.ts';
+import { risksText } from '../output/plan-text.ts';
+import { createPaint } from '../output/text.ts';
+import type { CommandHost } from './parser/command.ts';
+
+/** The command holds the cluster's lock, so a forgotten prompt would block someone else's rollback. */
+const PROMPT_TIMEOUT_MS = 120_000;
+
+type PromptHost = Pick<CommandHost, 'stdin' | 'stdout' | 'stderr' | 'progress' | 'signal'>;
+
+export interface Guard {
+  readonly cluster: Pick<Cluster, 'name' | 'engine'>;
+  readonly isProtected: boolean;
+  readonly yes: boolean;
+  /** The plan on stdout already shows the risks. */
+  readonly isInPlan?: true;
+}
+
+/**
+ * Prompts on a terminal. Scripts get warnings, and continue unless the app is protected.
+ *
+ * @throws CliError `APP_TAKEN`, `NOT_CONFIRMED`
+ */
+export async function confirm(risks: readonly Risk[], guard: Guard, host: PromptHost): Promise<void> {
+  if (risks.length === 0) return;
+  const { cluster, isProtected, yes, isInPlan } = guard;
+  const takeover = risks.find(({ kind }) => kind === 'takeover');
+  if (takeover && !yes) {
+    throw new CliError('APP_TAKEN', takeover.text, {
+      advice: [
+        'Nothing was changed. For a separate app, set another `name` in the Compose file.',
+        'If it is the same app, run `git fetch` and try again, or pass --yes.',
+      ],
+    });
+  }
+  const isShown = isInPlan && host.stdout.isTTY;
+  const terminal = yes ? undefined : terminalOf(host);
+  if (terminal) {
+    host.progress.print(isShown ? '' : risksText(risks, createPaint(host.stderr)));
+    return await prompt(risks, cluster, terminal, host);
+  }
+  if (isProtected && !yes) {
+    throw new CliError('NOT_CONFIRMED', `${cluster.name} is protected, and these steps need confirmation`, {
+      advice: [
+        ...risks.map(({ text }) => `  ${text}`),
+        'Nothing was changed. If you intend them, run the command on a terminal, or pass --yes.',
+      ],
+    });
+  }
+  if (!isShown) for (const { text } of risks) host.progress.warn(`${text}.`);
+}
+
+/** Some CI services allocate a terminal at which nobody can type. */
+function terminalOf({ stdin, stderr }: PromptHost): Readable | undefined {
+  const isUnattended = !/^(false|0|)$/i.test(process.env['CI'] ?? '');
+  return stdin && 'isTTY' in stdin && stdin.isTTY && stderr.isTTY && !isUnattended ? stdin : undefined;
+}
+
+async function prompt(
+  risks: readonly Risk[],
+  { name, engine }: Guard['cluster'],
+  input: Readable,
+  { progress, signal }: PromptHost,
+): Promise<void> {
+  const deletes = risks.some(({ kind }) => kind === 'deletion');
+  progress.print(
+    deletes
+      ? `To delete this data at ${engine.host}, type the app's name (${name}): `
+      : `Apply this to ${name} at ${engine.host}? [y/N] `,
+  );
+  const line = await readLine(input, signal);
+  if (line === undefined) progress.print('\n');
+  else if (deletes ? line === name : /^y(es)?$/i.test(line)) return;
+  throw new CliError('NOT_CONFIRMED', 'the steps were not confirmed', { advice: 'Nothing was changed.' });
+}
+
+/** @returns undefined after Ctrl-C, Ctrl-D or the timeout */
+async function readLine(input: Readable, signal: AbortSignal): Promise<string | undefined> {
+  const lines = createInterface({ input, signal, terminal: false });
+  const timer = setTimeout(() => lines.close(), PROMPT_TIMEOUT_MS);
+  try {
+    const [line] = await Promise.race([once(lines, 'line'), once(lines, 'close')]);
+    return line?.trim();
+  } finally {
+    clearTimeout(timer);
+    lines.close();
+  }
+}
+
+/** Like `confirm`, for a command that only takes its cluster from the app file, which may be another repository's. */
+export async function confirmAt(
+  location: ClusterLocation,
+  risks: readonly Risk[],
+  { history, ...guard }: Omit<Guard, 'isProtected'> & { readonly history: History },
+  host: PromptHost,
+): Promise<void> {
+  const checkout = location.directory === undefined ? undefined : await Checkout.read(location.directory);
+  const isForeign = (await readOwnership(checkout, history)) === 'foreign';
+  const takeover = isForeign ? [takeoverRisk(location.name, history.app.repository, checkout)] : [];
+  const isProtected = location.isProtected === true || history.app.isProtected;
+  await confirm([...takeover, ...risks], { ...guard, isProtected }, host);
+}

@@ -1,0 +1,112 @@
+/** The risks of a deploy from an app file, and of a rollback. */
+import { allContainers, type Cluster } from '../../cluster/cluster.ts';
+import type { Spec } from '../../model/container.ts';
+import type { Project } from '../app/file/project.ts';
+import { mappingAt } from '../app/file/values.ts';
+import { parseWritten } from '../app/file/yaml.ts';
+import type { PreparedImage } from '../app/images.ts';
+import type { AppPlan, LoadedApp } from '../app/plan.ts';
+import type { RolloutOptions } from '../context.ts';
+import type { Change } from '../converge/changes.ts';
+import { containersOf, serviceContainers } from '../converge/target.ts';
+import type { History } from '../releases/history.ts';
+import { portRisks } from './ports.ts';
+import { type Risk, riskyChanges } from './risk.ts';
+import { abandonedMounts, dataRisks, removalText } from './services.ts';
+import { commitRisks, fileRisks, readOwnership, takeoverRisk } from './source.ts';
+
+type ServicePlan = Pick<AppPlan, 'targets' | 'changes'>;
+
+export async function deployRisks(
+  loaded: LoadedApp,
+  plan: AppPlan,
+  images: ReadonlyMap<string, PreparedImage>,
+  { cluster, history }: { readonly cluster: Cluster; readonly history: History },
+  options: RolloutOptions,
+): Promise<Risk[]> {
+  const { app, project } = loaded;
+  const { targets, changes, balancers } = plan;
+  const removals = removedServices(plan, cluster).map(({ service, action }) => {
+    const why = action === 'remove' ? whyUnlisted(service, project) : 'it has 0 replicas';
+    return removalText(service, why, abandonedMounts(service, targets, cluster));
+  });
+  const imageVolumes = ({ service = '' }: Spec) => {
+    const config = images.get(service)?.config;
+    return config && Object.keys(config.Volumes ?? {});
+  };
+  const replaced = changes.filter(({ action }) => action === 'replace').map(({ service }) => service);
+  const renewed = options['renew-anon-volumes'] ? replaced : [];
+  const dropsProtection = history.app.isProtected && app.cluster.protect === false;
+  return [
+    ...(await sourceRisks(loaded, plan, history, removals.length > 0)),
+    ...riskyChanges(removals),
+    ...(await dataRisks(targets, cluster, { imageVolumes, renewed, left: history.app.left ?? [] })),
+    ...portRisks(runningSpecs(cluster), [...startedSpecs(plan), ...balancers]),
+    ...riskyChanges(dropsProtection ? [`${app.name} is no longer protected`] : []),
+  ];
+}
+
+/** A rollback is expected to remove newer services, so only their data makes that a risk. */
+export async function rollbackRisks(plan: ServicePlan, release: number, cluster: Cluster): Promise<Risk[]> {
+  const removals = removedServices(plan, cluster).flatMap(({ service }) => {
+    const abandoned = abandonedMounts(service, plan.targets, cluster);
+    return abandoned.length > 0
+      ? [removalText(service, `release ${release} does not have it`, abandoned)]
+      : [];
+  });
+  return [
+    ...riskyChanges(removals),
+    ...(await dataRisks(plan.targets, cluster)),
+    ...portRisks(runningSpecs(cluster), startedSpecs(plan)),
+  ];
+}
+
+async function sourceRisks(
+  { app, checkout, provenance }: LoadedApp,
+  { changes, balancerChanges }: AppPlan,
+  history: History,
+  removesServices: boolean,
+): Promise<Risk[]> {
+  const ownership = await readOwnership(checkout, history);
+  if (ownership === 'foreign' || (ownership === 'unproven' && removesServices))
+    return [takeoverRisk(app.name, history.app.repository, checkout)];
+  if (changes.length + balancerChanges.length === 0) return [];
+  const running = history.lastFromFile;
+  const owner = checkout && ownership === 'unproven' && history.app.repository;
+  return [
+    ...riskyChanges(
+      owner ? [`${app.name} was deployed from ${owner.location}, which may be another repository`] : [],
+    ),
+    ...(await commitRisks(checkout, running)),
+    ...fileRisks(provenance.files ?? [], running),
+  ];
+}
+
+/** Jobs have done their work, and a service that changes its role is only replaced. */
+function removedServices({ changes, targets }: ServicePlan, cluster: Cluster): Change[] {
+  const containers = serviceContainers(cluster);
+  return changes
+    .filter(({ service, role, action, count }) =>
+      action === 'remove'
+        ? !targets.some((each) => each.service === service)
+        : role === 'plain' && count === 0,
+    )
+    .filter((change) => containersOf(change, containers).some(({ spec }) => !spec?.isJob));
+}
+
+function whyUnlisted(service: string, { files }: Project): string {
+  const profiles = files.flatMap(
+    ({ text }) => mappingAt(mappingAt(mappingAt(parseWritten(text))['services'])[service])['profiles'] ?? [],
+  );
+  return profiles.length > 0
+    ? `COMPOSE_PROFILES does not include ${profiles.join(' or ')}`
+    : 'the file does not have it';
+}
+
+function runningSpecs(cluster: Cluster): Spec[] {
+  return allContainers(cluster).flatMap(({ spec }) => spec ?? []);
+}
+
+function startedSpecs({ targets }: ServicePlan): Spec[] {
+  return targets.filter(({ count }) => count > 0).map(({ spec }) => spec);
+}

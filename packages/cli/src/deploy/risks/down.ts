@@ -1,0 +1,48 @@
+import { allContainers, type Cluster } from '../../cluster/cluster.ts';
+import { abbreviate } from '../../model/abbreviate.ts';
+import { counted } from '../../model/counted.ts';
+import { isAnonymous } from '../../model/mounts.ts';
+import { externalVolumes, type KeptVolume, unusedVolumes } from '../volumes/unused.ts';
+import { mountName } from './data.ts';
+import { type Risk, riskyChanges } from './risk.ts';
+
+export interface Teardown {
+  /** Undefined for the whole cluster. */
+  readonly service: string | undefined;
+  readonly deletesVolumes: boolean;
+  /** The number of releases in the history. */
+  readonly releases: number;
+}
+
+/** The risks of `rollcall down`. For a local cluster from `rollcall up`, only deleted data counts. */
+export function downRisks({ service, deletesVolumes, releases }: Teardown, cluster: Cluster): Risk[] {
+  const all = allContainers(cluster);
+  const removed = all.filter((each) => service === undefined || each.service === service);
+  const external = externalVolumes(all);
+  const unused = unusedVolumes(
+    removed,
+    all.filter((each) => !removed.includes(each)),
+  ).filter(({ source }) => !external.includes(source));
+  const deletions = (deletesVolumes ? unused : []).map(
+    (volume): Risk => ({ kind: 'deletion', text: `${volumeText(volume)} is deleted with all its data` }),
+  );
+  if (cluster.engine.isLocal && !cluster.hasAppFile && !all.some(({ spec }) => spec?.isFromFile))
+    return deletions;
+  const services = [...new Set(removed.flatMap((each) => each.service ?? []))];
+  const detached = deletesVolumes ? [] : unused.filter(isAnonymous);
+  const history = `the history of ${counted(releases, 'release')} is deleted with its images, so you cannot roll back`;
+  return [
+    ...riskyChanges([
+      ...(services.length > 0
+        ? [`${abbreviate(services)} ${services.length > 1 ? 'are' : 'is'} stopped and removed`]
+        : []),
+      ...(service === undefined && releases > 0 ? [history] : []),
+      ...detached.map((volume) => `${volumeText(volume)} is kept, but the next deploy does not mount it`),
+    ]),
+    ...deletions,
+  ];
+}
+
+function volumeText(volume: KeptVolume): string {
+  return `${mountName(volume)} (${volume.path} of ${abbreviate(volume.nodes)})`;
+}

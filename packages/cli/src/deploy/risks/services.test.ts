@@ -1,0 +1,72 @@
+import { expect, it } from 'vitest';
+import { volumeSource, volumeTarget } from '../../model/mounts.ts';
+import { plainContainer } from '../../model/test-containers.ts';
+import { dataRisks } from './services.ts';
+
+const ANONYMOUS = 'a'.repeat(64);
+const specOf = (volumes: string[]) => ({
+  volumes: Object.fromEntries(volumes.map((each) => [volumeTarget(each), each])),
+});
+const target = (volumes: string[], more = {}) => ({
+  service: 'db',
+  role: 'plain',
+  count: 1,
+  spec: specOf(volumes),
+  ...more,
+});
+
+async function risks(volume: string, targets: object[], options = {}): Promise<string> {
+  const source = volumeSource(volume) ?? ANONYMOUS;
+  const type = source.startsWith('/') ? 'bind' : 'volume';
+  const mounts = [{ type, source, path: volumeTarget(volume), isWritable: !volume.endsWith(':ro') }];
+  const engine = { volumes: { exists: async (name: string) => name === 'backup' } };
+  const cluster = {
+    name: 'rollcall',
+    engine,
+    containers: [],
+    all: [plainContainer('db1', { mounts }, specOf([volume]))],
+  };
+  const found = await dataRisks(targets, cluster, { imageVolumes: () => [], ...options });
+  return found.map(({ text }) => text.replace(ANONYMOUS, 'ID')).join('\n');
+}
+
+it.each([
+  ['data:/db', ['data:/db', 'logs:/logs'], [], ''],
+  ['conf:/conf:ro', [], [], ''],
+  ['/srv/db:/db', ['/srv/db/:/db'], [], ''],
+  ['/db', [], ['/db/'], ''],
+  ['/db', [], undefined, ''],
+  ['data:/db', ['pgdata:/db'], [], 'db leaves the volume data, and starts with the empty pgdata at /db'],
+  ['data:/db', ['backup:/db'], [], 'db leaves the volume data, and starts with backup at /db'],
+  ['data:/db', [], ['/db'], 'db leaves the volume data, and starts with an empty anonymous volume at /db'],
+  [
+    'data:/db',
+    ['data:/bd'],
+    [],
+    'db mounts the volume data at /bd instead of /db, and may not find its data',
+  ],
+  ['/srv/db:/db', ['/srv/bd:/db'], [], 'db leaves the host path /srv/db, and starts with /srv/bd at /db'],
+  ['/db', ['data:/db'], ['/db'], 'db leaves the anonymous volume ID, and starts with the empty data at /db'],
+  ['/db', [], [], 'db leaves the anonymous volume ID at /db'],
+  [
+    'data:/db/17',
+    ['data:/db/17'],
+    ['/db'],
+    'db gets an empty anonymous volume at /db, and may not find its data in the volume data at /db/17',
+  ],
+])('from %s to %j, with an image that declares %j', async (before, after, declared, text) => {
+  expect(await risks(before, [target(after)], { imageVolumes: () => declared })).toBe(text);
+});
+
+it('marks an anonymous volume that the successor does not inherit', async () => {
+  const text = 'db leaves the anonymous volume ID, and starts with an empty anonymous volume at /db';
+  expect(await risks('/db', [target(['/db'])], { renewed: ['db'] })).toBe(text);
+  expect(await risks('/db', [target(['/db'], { role: 'backend' })])).toBe(text);
+});
+
+it('marks a copy of a database, but not a reader or a backup tool', async () => {
+  const withCopy = (volume: string) =>
+    risks('data:/db', [target(['data:/db']), target([volume], { service: 'copy' })]);
+  expect(await withCopy('data:/db')).toBe('db and copy write to data together, which corrupts a database');
+  expect([await withCopy('data:/db:ro'), await withCopy('data:/source')]).toEqual(['', '']);
+});
