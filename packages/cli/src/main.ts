@@ -35,7 +35,7 @@ const code = await rollcall(words, {
     trap = handler;
     process.on('SIGHUP', handler);
   },
-  // Only the bundled package `rollcall` contains this directory.
+  // Every bundle has the images' labels here. Only the package `rollcall` also has their sources.
   imageSources: fileURLToPath(new URL('image-sources', import.meta.url)),
   // The Docker client is slow to load, so it is imported on demand.
   connect: async () => await (await import('./engine/connect.ts')).connect(),

@@ -14,8 +14,9 @@ export class Terminal {
   #stdout = '';
   #stderr = '';
 
-  constructor(words: readonly string[]) {
+  constructor(words: readonly string[], host: { readonly imageSources?: string } = {}) {
     const running = rollcall(words, {
+      ...host,
       stdout: { write: (text) => (this.#stdout += String(text)) },
       stderr: { write: (text) => (this.#stderr += String(text)) },
       signal: this.#interrupt.signal,

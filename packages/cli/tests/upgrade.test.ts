@@ -1,7 +1,12 @@
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { writeSources } from '@rollcall/images';
 import { Stage } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { connect } from '../src/engine/connect.ts';
 import { VERSION } from '../src/model/version.ts';
-import { ClusterUnderTest, imageWith, lostDuring } from './cluster-under-test.ts';
+import { ClusterUnderTest, imageWith, lostDuring, PATIENCE } from './cluster-under-test.ts';
+import { type Outcome, Terminal } from './terminal.ts';
 
 /** The tests build on each other: each starts from the state that the previous one left. */
 let stage: Stage;
@@ -9,24 +14,48 @@ let cluster: ClusterUnderTest;
 /** The balancers' ports. */
 let ports: number[];
 
+/** Two commits with the same version number. */
+let earlier: Cli;
+let later: Cli;
+
+type Cli = (...words: string[]) => Promise<Outcome>;
+
 const EARLIER = '0.0.1';
+const NAMES = ['haproxy', 'webapp', 'sidecar'];
+const STAMP = '/opt/rollcall/role/sources.json';
+const QUICKLY = ['--watch', '0', ...PATIENCE];
+const own = (name: string) => `rollcall/${stage.id}-${name}`;
 
 beforeAll(async () => {
   stage = await Stage.open('cli-upgrade');
   cluster = await ClusterUnderTest.open(stage);
-  const [haproxy, webapp, sidecar] = await release(EARLIER);
-  await cluster.up('--balancers', '2', '--nodes', '1', '--image', webapp, '--balancer-image', haproxy);
+  [earlier, later] = [await installed(1), await installed(2)];
+  const engine = await connect();
+  for (const name of NAMES) {
+    stage.ownImage(own(name));
+    await engine.buildCarried(await packageOf(1), own(name), () => undefined);
+  }
+  await cluster.up(
+    '--balancers',
+    '2',
+    '--nodes',
+    '1',
+    '--image',
+    own('webapp'),
+    '--balancer-image',
+    own('haproxy'),
+  );
   const manifest = '/opt/rollcall/node_modules/@rollcall/handler/package.json';
   const mine = await imageWith(
     stage,
     'mine',
-    `USER 0\nRUN sed -i 's/"version": .*/"version": "${EARLIER}",/' ${manifest}\nUSER 7373`,
+    `USER 0\nRUN rm ${STAMP} && sed -i 's/"version": .*/"version": "${EARLIER}",/' ${manifest}\nUSER 7373`,
   );
   await cluster.up('--service', 'mine', '--nodes', '1', '--image', mine, '--route', 'mine.test');
   const app = `${stage.id}-app`;
   const cmd = ['node', '/opt/rollcall/demo/server.js'];
   await stage.run({ image: 'rollcall/webapp', name: app, hostname: 'shop', cmd, healthCheck: 'never' });
-  await cluster.succeed('add', app, '--port', '3000', '--name', 'shop', '--image', sidecar);
+  await cluster.succeed('add', app, '--port', '3000', '--name', 'shop', '--image', own('sidecar'));
   const { nodes } = await cluster.ps();
   ports = nodes.flatMap(({ container }) => container?.published?.http ?? []);
 }, 900_000);
@@ -36,42 +65,63 @@ afterAll(async () => {
   await stage?.close();
 });
 
-/** Today's images as those of a release, under names that only this test uses. */
-async function release(version: string): Promise<[haproxy: string, webapp: string, sidecar: string]> {
-  return [
-    await ownImage('haproxy', version),
-    await ownImage('webapp', version),
-    await ownImage('sidecar', version),
-  ];
+/**
+ * Writes the image sources of a commit's package: today's images, under names that only this test uses.
+ *
+ * @param fault a line for the balancer's Dockerfile
+ */
+async function packageOf(commit: number, fault = ''): Promise<string> {
+  const sources = NAMES.map((name) => {
+    const line = name === 'haproxy' ? fault : '';
+    const stamp = { image: own(name), version: VERSION, sources: line ? 'bad' : `c${commit}` };
+    const file = (text: string) => ({ content: Buffer.from(text), mode: 0o644 });
+    const context = new Map([
+      ['Dockerfile', file(`FROM rollcall/${name}\nCOPY stamp ${STAMP}\n${line}`)],
+      ['stamp', file(JSON.stringify(stamp))],
+    ]);
+    const labels = {
+      ...stage.labels,
+      'org.opencontainers.image.title': stamp.image,
+      'org.opencontainers.image.version': VERSION,
+      'rollcall.sources': stamp.sources,
+      'rollcall.committed': `${commit}`,
+    };
+    return { tag: stamp.image, context, labels, revision: {} };
+  });
+  const directory = await stage.directory();
+  await writeSources(directory, sources);
+  const labels = Object.fromEntries(sources.map(({ tag, labels }) => [tag, labels]));
+  await writeFile(join(directory, 'labels.json'), JSON.stringify(labels));
+  return directory;
 }
 
-async function ownImage(name: string, version: string, line = ''): Promise<string> {
-  const repo = `rollcall/${stage.id}-${name}`;
-  const label = 'org.opencontainers.image';
-  const dockerfile = `FROM rollcall/${name}\nLABEL ${label}.title=${repo} ${label}.version=${version}\n${line}`;
-  const image = await stage.image(`${name}-${version}`, dockerfile);
-  stage.ownImage(repo);
-  await stage.docker.getImage(image).tag({ repo, tag: 'latest' });
-  return repo;
+async function installed(commit: number, fault?: string): Promise<Cli> {
+  const imageSources = await packageOf(commit, fault);
+  return (...words) => new Terminal([...words, '--cluster', cluster.name], { imageSources }).outcome;
 }
+
+it('`ps` reports the nodes that have the same version, but other sources', async () => {
+  expect((await earlier('ps')).stderr).toContain(`an upgrade is due for mine1 (${EARLIER}),`);
+  const { stderr } = await later('ps');
+  for (const nodes of ['ha, ha2', 's1', 'shop']) expect(stderr).toContain(`${nodes} (${VERSION}+c1)`);
+});
 
 it('a balancer that does not work in the new version stays in the old one', async () => {
-  await ownImage('haproxy', VERSION, 'ENTRYPOINT ["/absent"]');
-  await ownImage('webapp', VERSION);
-  await ownImage('sidecar', VERSION);
+  const broken = await installed(2, 'ENTRYPOINT ["/absent"]');
   const before = await cluster.containers();
-  const { code, stderr } = await cluster.run('upgrade', '--ready-limit', '600');
+  const { code, stderr } = await broken('upgrade', ...PATIENCE);
   expect({ code, stderr }).toEqual({ code: 1, stderr: expect.stringContaining('ha was not replaced') });
   expect(await cluster.containers()).toEqual(before);
   for (const port of ports) await cluster.expectServedBy(['s1', 'shop'], `${port}`);
 });
 
-it('everything is replaced by the new version without losing a request', async () => {
-  await release(VERSION);
+it('everything is replaced by a build of the new sources without losing a request', async () => {
   const before = await cluster.containers();
   let output = '';
   const upgrade = async () => {
-    output = await cluster.succeed('upgrade', '--watch', '1');
+    const { code, stdout, stderr } = await later('upgrade', '--watch', '1', ...PATIENCE);
+    expect(code, stderr).toBe(0);
+    output = stdout;
   };
   expect(await lostDuring(cluster, upgrade, ['127.0.0.1', 'mine.test'], ports)).toEqual([]);
   const after = await cluster.containers();
@@ -79,10 +129,21 @@ it('everything is replaced by the new version without losing a request', async (
   expect(Object.values(before).filter((id) => Object.values(after).includes(id))).toEqual([before['mine1']]);
   // Built by its user, who has to do that again.
   expect(output).toContain(`mine1 (${EARLIER}): rebuild ${stage.id}:mine`);
+  expect(output).toContain('is not fully upgraded');
+});
+
+it('the CLI of the earlier commit does not downgrade the cluster', async () => {
+  const before = await cluster.containers();
+  expect((await earlier('ps')).stderr).toContain('this CLI is older than ha, ha2');
+  expect(await earlier('upgrade', ...QUICKLY)).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('--allow-downgrade'),
+  });
+  expect(await cluster.containers()).toEqual(before);
 });
 
 it('a second upgrade has nothing to do', async () => {
   const before = await cluster.containers();
-  expect(await cluster.succeed('upgrade')).toContain('(no changes)');
+  expect((await later('upgrade', ...QUICKLY)).stdout).toContain('(no changes)');
   expect(await cluster.containers()).toEqual(before);
 });

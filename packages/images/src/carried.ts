@@ -9,6 +9,7 @@ import type { Engine } from './engine.ts';
 import { ImageError } from './errors.ts';
 import type { ContextFile } from './files.ts';
 import { findImage } from './find-image.ts';
+import { sourcesLabel } from './inputs.ts';
 import { installLocked, programsIn } from './locked-programs.ts';
 import { type ImageSource, isDebian, isOurs, parentsOf } from './source.ts';
 
@@ -42,8 +43,8 @@ export async function carriedImages(directory: string): Promise<string[]> {
 }
 
 /**
- * Builds an image from a directory of sources unless it is up to date. Parents that are missing or have a
- * different version are built first.
+ * Builds an image from a directory of sources unless it is up to date. Parents that are missing or were
+ * built from other sources are built first.
  *
  * @param tag `rollcall/<name>`
  * @throws ImageError
@@ -57,7 +58,10 @@ export async function buildCarried(
   const source = await readSource(directory, tag);
   for (const parent of parentsOf(source).filter((image) => isOurs(image) && !isDebian(image))) {
     const present = await findImage(engine, parent);
-    const isCurrent = present?.labels[VERSION] === source.labels[VERSION];
+    const { labels: wanted } = (await readList(directory))[parent] ?? {};
+    const isCurrent =
+      present?.labels[VERSION] === source.labels[VERSION] &&
+      (!wanted || present?.labels[sourcesLabel] === wanted[sourcesLabel]);
     if (!isCurrent) await buildCarried(engine, directory, parent, options);
   }
   return await buildSource(engine, { ...source, context: await withPrograms(source, engine) }, options);

@@ -7,6 +7,7 @@ export type { Engine } from './engine.ts';
 export { ImageError, type ImageErrorCode, imageErrorCodes } from './errors.ts';
 export { type ContextFile, readFiles } from './files.ts';
 export { findImage, type ImageFound } from './find-image.ts';
+export { hashInputs, sourcesLabel } from './inputs.ts';
 export { installLocked, programsIn } from './locked-programs.ts';
 export { buildReproducibly, sourceDateEpoch } from './reproducible.ts';
 export { type ImageSource, isDebian, isOurs } from './source.ts';

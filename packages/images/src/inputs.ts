@@ -4,6 +4,9 @@ import type { ContextFile } from './files.ts';
 /** The label that holds the hash of an image's inputs. The build is skipped if the hash is unchanged. */
 export const inputsLabel = 'rollcall.inputs';
 
+/** The label that holds a digest of the sources of an image and its ancestors. It is the same on every engine. */
+export const sourcesLabel = 'rollcall.sources';
+
 /**
  * @param parentIds the ids of the images that the Dockerfile's FROM lines name, as this engine has them
  * @returns 64 hex digits

@@ -85,6 +85,8 @@ test(
   async () => {
     await installWith(await gitAddress());
     await serve();
+    // The images are from the workspace, so both directories must arrive at the same digests.
+    expect(await user.run('rollcall ps 2>&1')).not.toContain('upgrade');
   },
   LIMIT_MS,
 );

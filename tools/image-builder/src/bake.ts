@@ -3,8 +3,8 @@ import { basename, dirname, join } from 'node:path';
 import { type ContextFile, isDebian, isOurs } from '@rollcall/images';
 import { makeContext } from './context.ts';
 import { type ImageProject, readImageProject } from './image-project.ts';
-import { describingLabels } from './labels.ts';
 import { revisionOf } from './revision.ts';
+import { labelsOf } from './source.ts';
 
 /** The npm names of the CPU architectures in docker-bake.hcl. */
 const CPUS = ['x64', 'arm64'];
@@ -29,8 +29,8 @@ interface BakeFile {
  * docker-bake.hcl.
  * @param contexts the directory that contains one build context per image name
  */
-function bakeFile(projects: readonly ImageProject[], contexts: string): BakeFile {
-  const targets = projects.map((project): [string, BakeTarget] => {
+async function bakeFile(projects: readonly ImageProject[], contexts: string): Promise<BakeFile> {
+  const describing = projects.map(async (project): Promise<[string, BakeTarget]> => {
     const name = basename(project.tag);
     const parents = project.from.filter(isOurs).map((from): [string, string] => [from, sourceOf(from)]);
     const target = {
@@ -40,10 +40,11 @@ function bakeFile(projects: readonly ImageProject[], contexts: string): BakeFile
       // biome-ignore-start lint/suspicious/noTemplateCurlyInString: variables of docker-bake.hcl
       tags: [`\${REGISTRY}${project.tag}:${project.package.version}`, `\${REGISTRY}${project.tag}:latest`],
       // biome-ignore-end lint/suspicious/noTemplateCurlyInString: variables of docker-bake.hcl
-      labels: describingLabels(project),
+      labels: await labelsOf(project),
     };
     return [name, target];
   });
+  const targets = await Promise.all(describing);
   return {
     group: { default: { targets: targets.map(([name]) => name) } },
     target: Object.fromEntries(targets),
@@ -72,7 +73,7 @@ export async function writeBakeFile(workspace: string): Promise<string> {
     await writeContext(join(workspace, directory, basename(project.tag)), await makeContext(project, CPUS));
   }
   const revision = await revisionOf(workspace);
-  const file = bakeFile(projects, directory);
+  const file = await bakeFile(projects, directory);
   for (const target of Object.values(file.target)) target.labels = { ...target.labels, ...revision };
   const path = join(directory, 'images.json');
   await writeFile(join(workspace, path), `${JSON.stringify(file, undefined, 2)}\n`);

@@ -1,16 +1,9 @@
 import { type Engine, ensureDebian } from '@rollcall/engine';
-import {
-  type BuiltImage,
-  buildSource,
-  type ContextFile,
-  ImageError,
-  type ImageSource,
-} from '@rollcall/images';
+import { type BuiltImage, buildSource, ImageError } from '@rollcall/images';
 import { makeContext } from './context.ts';
 import { ImageBuilderError } from './errors.ts';
 import { type ImageProject, readImageProject } from './image-project.ts';
-import { describingLabels } from './labels.ts';
-import { revisionOf } from './revision.ts';
+import { sourceOf } from './source.ts';
 
 /**
  * Builds a project's image as `rollcall/<name>:latest`, unless it is up to date with the working tree.
@@ -31,15 +24,6 @@ export async function buildImageProject(
     const { name } = project.package;
     throw new ImageBuilderError(error.code, `${error.message} Run: npx nx build ${name}`, { cause: error });
   });
-}
-
-/** Combines a project's tag, labels and revision with a build context. */
-export async function sourceOf(
-  project: ImageProject,
-  context: ReadonlyMap<string, ContextFile>,
-): Promise<ImageSource> {
-  const { tag, directory } = project;
-  return { tag, context, labels: describingLabels(project), revision: await revisionOf(directory) };
 }
 
 /** Returns the parent image; undefined for `scratch`. */

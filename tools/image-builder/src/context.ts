@@ -1,15 +1,24 @@
 import { join } from 'node:path';
-import { type ContextFile, readFiles } from '@rollcall/images';
+import { type ContextFile, hashInputs, readFiles } from '@rollcall/images';
 import { bundleModule, bundleRole } from './bundle.ts';
 import { directoryOf, type ImageProject } from './image-project.ts';
+import { describingLabels } from './labels.ts';
 import { lockedPackages } from './locked-packages.ts';
+
+type Files = Map<string, ContextFile>;
+
+/** The directories of a context that become /opt/rollcall/role. */
+const ROLE_DIRECTORIES = ['role', 'rootfs/opt/rollcall/role'];
+
+/** A project's files are read once, so that its context and its digest agree. */
+const snapshots = new WeakMap<ImageProject, Promise<Files>>();
 
 /**
  * Returns an image's build context, keyed by path:
  *
  * - `Dockerfile` and `rootfs/`: copied from the project
  * - `modules/@rollcall/<package>/`: each package that the image contains as a module
- * - `role/`: the package that implements the image's role
+ * - `role/`: the package that implements the image's role, and `sources.json`, which identifies a running node's build
  * - `build/`: the project's build-only files
  * - `npm/<package>/`: the programs of the packages in the project's `npm/package-lock.json`
  *
@@ -20,19 +29,9 @@ export async function makeContext(
   project: ImageProject,
   cpus: readonly string[] = [process.arch],
 ): Promise<Map<string, ContextFile>> {
-  const { directory, modules, role, below } = project;
-  const modulesThere = [project, ...below].flatMap((image) => image.modules);
-  const parts = await Promise.all([
-    under('rootfs', readFiles(join(directory, 'rootfs'))),
-    under('build', readFiles(join(directory, 'build'))),
-    ...cpus.map((cpu) => under('npm', lockedPackages(directory, cpu))),
-    ...modules.map((name) => under(`modules/${name}`, bundleModule(directoryOf(name, directory)))),
-    ...(role === undefined ? [] : [under('role', bundleRole(directoryOf(role, directory), modulesThere))]),
-  ]);
-  return new Map([
-    ['Dockerfile', { content: Buffer.from(project.dockerfile), mode: 0o644 }],
-    ...parts.flatMap((part) => [...part]),
-  ]);
+  const programs = await Promise.all(cpus.map((cpu) => under('npm', lockedPackages(project.directory, cpu))));
+  const carried = [...(await contextToCarry(project))].filter(([path]) => !path.startsWith('npm/'));
+  return new Map([...carried, ...programs.flat()]);
 }
 
 /**
@@ -41,8 +40,52 @@ export async function makeContext(
  * @throws ImageBuilderError PACKAGE_NOT_BUILT
  */
 export async function contextToCarry(project: ImageProject): Promise<Map<string, ContextFile>> {
-  const manifests = await under('npm', readFiles(join(project.directory, 'npm')));
-  return new Map([...(await makeContext(project, [])), ...manifests]);
+  const files = new Map(await sourceFiles(project));
+  const role = ROLE_DIRECTORIES.find((directory) => files.has(`${directory}/index.js`));
+  if (role === undefined) return files;
+  // Unlike a label, a file follows the runtime into the images that copy it.
+  const stamp = {
+    image: project.tag,
+    version: project.package.version,
+    sources: await sourcesDigest(project),
+  };
+  return files.set(`${role}/sources.json`, {
+    content: Buffer.from(`${JSON.stringify(stamp)}\n`),
+    mode: 0o644,
+  });
+}
+
+/**
+ * Hashes the sources of an image and its ancestors. The result does not depend on the machine, its architecture or
+ * an engine, so it does not cover the versions of Debian's packages.
+ * @throws ImageBuilderError PACKAGE_NOT_BUILT
+ */
+export async function sourcesDigest(project: ImageProject): Promise<string> {
+  const [files, ancestors] = await Promise.all([
+    sourceFiles(project),
+    Promise.all(project.below.map(sourcesDigest)),
+  ]);
+  return hashInputs(files, ancestors, describingLabels(project));
+}
+
+function sourceFiles(project: ImageProject): Promise<Files> {
+  const files = snapshots.get(project) ?? readSourceFiles(project);
+  snapshots.set(project, files);
+  return files;
+}
+
+async function readSourceFiles(project: ImageProject): Promise<Files> {
+  const { directory, modules, role, below } = project;
+  const modulesThere = [project, ...below].flatMap((image) => image.modules);
+  const parts = await Promise.all([
+    ...['rootfs', 'build', 'npm'].map((name) => under(name, readFiles(join(directory, name)))),
+    ...modules.map((name) => under(`modules/${name}`, bundleModule(directoryOf(name, directory)))),
+    ...(role === undefined ? [] : [under('role', bundleRole(directoryOf(role, directory), modulesThere))]),
+  ]);
+  return new Map([
+    ['Dockerfile', { content: Buffer.from(project.dockerfile), mode: 0o644 }],
+    ...parts.flat(),
+  ]);
 }
 
 async function under(

@@ -1,9 +1,6 @@
-import { cp, readdir, readFile, writeFile } from 'node:fs/promises';
+import { cp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { writeSources } from '@rollcall/images';
-import { sourceOf } from './build-image-project.ts';
-import { contextToCarry } from './context.ts';
-import { readImageProject } from './image-project.ts';
 import { writeProgram } from './program.ts';
 
 /**
@@ -14,21 +11,11 @@ import { writeProgram } from './program.ts';
  */
 export async function writeInstallable(workspace: string): Promise<string> {
   const directory = join(workspace, 'dist');
-  await writeProgram(workspace, directory);
-  await writeSources(join(directory, 'image-sources'), await sourcesIn(workspace));
+  const sources = await writeProgram(workspace, directory);
+  await writeSources(join(directory, 'image-sources'), sources);
   for (const file of ['LICENSE', 'README.md']) await cp(join(workspace, file), join(directory, file));
   await writeFile(join(directory, 'package.json'), await manifestFor(workspace));
   return directory;
-}
-
-async function sourcesIn(workspace: string): Promise<Awaited<ReturnType<typeof sourceOf>>[]> {
-  const images = (await readdir(join(workspace, 'images'))).sort();
-  return await Promise.all(
-    images.map(async (name) => {
-      const project = await readImageProject(join(workspace, 'images', name));
-      return await sourceOf(project, await contextToCarry(project));
-    }),
-  );
 }
 
 /** Derives the manifest from the workspace's package.json, without the development fields. */

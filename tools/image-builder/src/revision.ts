@@ -3,13 +3,22 @@ import { promisify } from 'node:util';
 
 /**
  * Returns the current commit as an OCI label, with `-dirty` appended if there are uncommitted changes.
- * Outside a git repository, there is no label.
+ * The commit's date orders two builds of one version. Outside a git repository, there are no labels.
  */
 export async function revisionOf(directory: string): Promise<Record<string, string>> {
-  const describe = ['describe', '--always', '--abbrev=40', '--exclude=*', '--dirty'];
+  const git = async (...args: string[]) =>
+    (await promisify(execFile)('git', args, { cwd: directory })).stdout.trim();
   try {
-    const { stdout } = await promisify(execFile)('git', describe, { cwd: directory });
-    return { 'org.opencontainers.image.revision': stdout.trim() };
+    return {
+      'org.opencontainers.image.revision': await git(
+        'describe',
+        '--always',
+        '--abbrev=40',
+        '--exclude=*',
+        '--dirty',
+      ),
+      'rollcall.committed': await git('log', '-1', '--no-show-signature', '--format=%ct'),
+    };
   } catch {
     return {};
   }

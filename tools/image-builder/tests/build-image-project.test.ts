@@ -135,6 +135,7 @@ test('an image has the standard labels', async () => {
     'org.opencontainers.image.version': '1.2.3',
     'org.opencontainers.image.licenses': 'MIT',
     'org.opencontainers.image.base.name': 'scratch',
+    'rollcall.sources': expect.stringMatching(/^[0-9a-f]{64}$/),
     'rollcall.inputs': expect.stringMatching(/^[0-9a-f]{64}$/),
   });
 });

@@ -1,6 +1,5 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { type Container, execIn } from '@rollcall/docker';
 import { outerEnvironment, type Stage, type TestContainer, threeFreePorts } from '@rollcall/testkit';
@@ -35,11 +34,10 @@ export class UpgradedCluster {
 
   /** Runs a release's CLI against this cluster. @throws Error with the output if the command fails */
   async run(
-    { directory }: Release,
+    { program }: Release,
     words: readonly string[],
     onLine: (line: string) => void = () => {},
   ): Promise<string> {
-    const program = join(directory, 'packages/cli/bin/rollcall.js');
     const child = spawn(process.execPath, [program, ...words, '--cluster', this.name], {
       env: { ...outerEnvironment(), DOCKER_HOST: this.#host },
       stdio: ['ignore', 'pipe', 'pipe'],
@@ -55,7 +53,7 @@ export class UpgradedCluster {
     }
     const [code] = await ended;
     if (code === 0) return printed.stdout;
-    throw new Error(`rollcall ${words.join(' ')} of ${directory} exited with ${code}:\n${printed.all}`);
+    throw new Error(`${program} ${words.join(' ')} exited with ${code}:\n${printed.all}`);
   }
 
   /** Returns the balancers' published URLs with this host name. */
@@ -76,6 +74,19 @@ export class UpgradedCluster {
       aliases: ['rollcall'],
       env: { ROLLCALL_GOSSIP_KEY: await this.#gossipKey() },
     });
+  }
+
+  /** Compares the sources of the nodes with a release's, without relying on the CLI. @throws Error if any differs */
+  async requireSourcesOf(release: Release): Promise<void> {
+    const { nodes } = JSON.parse(await this.run(release, ['ps', '--json']));
+    for (const { node } of nodes.filter(({ container }: { container?: object }) => container)) {
+      const container = this.#stage.docker.getContainer(`${this.name}-${node}`);
+      const { stdout } = await execIn(container, ['cat', '/opt/rollcall/role/sources.json']);
+      const { image, sources } = JSON.parse(stdout || '{}');
+      const wanted = image && (await this.#stage.docker.getImage(`${image}:${release.tag}`).inspect());
+      if (!wanted || wanted.Config.Labels['rollcall.sources'] !== sources)
+        throw new Error(`${node} was not upgraded`);
+    }
   }
 
   async #gossipKey(): Promise<string> {

@@ -13,7 +13,7 @@ const { from, rate, seconds } = await yargs(hideBin(process.argv))
   .scriptName('upgrade')
   .usage('$0\n\nUpgrades a cluster from an earlier release under load, and accounts for every request.')
   .options({
-    from: { type: 'string', default: 'e5e45e4', describe: 'Commit of the earlier release' },
+    from: { type: 'string', default: 'e4f282e', describe: 'Commit of the earlier release' },
     rate: { type: 'number', default: 30, describe: 'Requests per second to each of two services' },
     seconds: { type: 'number', default: 15, describe: 'How long nodes of both releases serve together' },
   })

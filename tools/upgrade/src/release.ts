@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { mkdir, readdir } from 'node:fs/promises';
+import { mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Docker, Engine } from '@rollcall/engine';
@@ -12,15 +12,33 @@ const BUILT = ['packages/*', 'images/haproxy', 'images/webapp', 'images/sidecar'
 export interface Release {
   /** The workspace that it is built in. */
   readonly directory: string;
+  /** The path of its `rollcall` command. */
+  readonly program: string;
   /** The tag that identifies the release's images on the engine. */
   readonly tag: string;
 }
 
-/** Tags the images of this workspace as a release. The workspace must already be built. */
+/**
+ * Packs and installs the workspace, which must already be built. Its images get a tag that the CLI ignores: they
+ * are only for the unmanaged node, and for restoring the engine afterwards.
+ */
 export async function todaysRelease(workspace: string, { docker }: Engine): Promise<Release> {
-  const release = { directory: workspace, tag: 'today' };
+  const release = { directory: workspace, program: await install(workspace), tag: 'today' };
   await keepImages(docker, release);
   return release;
+}
+
+/** @returns the path of the installed command */
+async function install(workspace: string): Promise<string> {
+  const prefix = join(workspace, '.rollcall', 'upgrade', 'installed');
+  const run = (command: string, ...args: string[]) =>
+    promisify(execFile)(command, args, { cwd: workspace, env: outerEnvironment() });
+  await rm(prefix, { recursive: true, force: true });
+  await mkdir(prefix, { recursive: true });
+  await run(process.execPath, 'tools/image-builder/dist/main.js', 'installable');
+  const { stdout } = await run('npm', 'pack', './dist', '--silent', '--pack-destination', prefix);
+  await run('npm', 'install', '--global', '--offline', '--prefix', prefix, join(prefix, stdout.trim()));
+  return join(prefix, 'bin', 'rollcall');
 }
 
 /** Builds a commit in a separate directory, or reuses an earlier build. A build replaces the `latest` images. */
@@ -31,7 +49,7 @@ export async function earlierRelease(
   progress: (line: string) => void,
 ): Promise<Release> {
   const directory = join(workspace, '.rollcall', 'upgrade', commit);
-  const release = { directory, tag: commit };
+  const release = { directory, program: join(directory, 'packages/cli/bin/rollcall.js'), tag: commit };
   if (await hasImages(engine.docker, release)) return release;
   const env = { ...outerEnvironment(), DOCKER_HOST: engine.host, NX_DAEMON: 'false', NX_TUI: 'false' };
   const run = async (cwd: string, command: string, ...args: string[]) => {

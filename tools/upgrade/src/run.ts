@@ -8,7 +8,7 @@ import { type Release, useImages } from './release.ts';
 
 export interface RunOptions {
   readonly engine: Engine;
-  /** Both releases must already be built on this engine. */
+  /** Its images are the current ones when the upgrade starts, so the new CLI has to obtain its own. */
   readonly before: Release;
   readonly after: Release;
   /** Requests per second, to each of two services. */
@@ -23,12 +23,20 @@ const REPEATABLE = Object.fromEntries(
   Object.entries(KINDS).flatMap(([kind, { repeatable, share }]) => (repeatable ? [[kind, share]] : [])),
 ) as Partial<Record<Kind, number>>;
 
+/** An app without the runtime. */
+const PLAIN_APP = `FROM rollcall/debian:trixie
+COPY --from=rollcall/runtime /opt/rollcall/bin/busybox /bin/busybox
+RUN echo hello > /srv/index.html
+EXPOSE 8000
+CMD ["busybox", "httpd", "-f", "-p", "8000", "-h", "/srv"]
+`;
+
 /** Each balancer is replaced while the others keep serving. */
 const BALANCERS = 2;
 
 /**
- * Starts a cluster with one release, then upgrades its balancers, its nodes and the only sidecar of a
- * service. Before and after the upgrade, a node of the other release serves in the cluster for a while.
+ * Starts a cluster with one release, then upgrades its balancers, its nodes, a wrapped image and the only
+ * sidecar of a service. Before and after the upgrade, a node of the other release serves in the cluster for a while.
  */
 export async function run(options: RunOptions): Promise<Account[]> {
   const { engine, before, after, progress } = options;
@@ -37,7 +45,6 @@ export async function run(options: RunOptions): Promise<Account[]> {
   try {
     await useImages(engine.docker, before);
     await startCluster(cluster, stage, before);
-    await useImages(engine.docker, after);
     const accounts = [
       await together(cluster, after, options, 'a new node in the old cluster'),
       ...(await upgrade(cluster, options)),
@@ -69,6 +76,10 @@ async function startCluster(cluster: UpgradedCluster, stage: Stage, release: Rel
   await stage.run({ image: 'rollcall/webapp', name: app, hostname: 'shop', cmd, healthCheck: 'never' });
   const service = ['--service', 'shop', '--route', 'localhost'];
   await cluster.run(release, ['add', app, '--name', 'shop', '--port', '3000', ...service, ...patience]);
+  const plain = await stage.image('plain', PLAIN_APP);
+  stage.ownImage(`${plain}-node`);
+  const wrapped = ['--service', 'wrapped', '--route', 'wrapped.test', '--nodes', '1'];
+  await cluster.run(release, ['up', '--image', plain, ...wrapped, ...patience]);
 }
 
 /** Starts a node of one release, lets it serve alongside nodes of the other, and stops it. */
@@ -114,6 +125,7 @@ async function upgrade(cluster: UpgradedCluster, { after, rate, progress }: RunO
   const [web, shop, webLater, shopLater] = await Promise.all(
     [...loads, ...(await Promise.all(later))].map(async (load) => (await load.stop()).ledger),
   );
+  await cluster.requireSourcesOf(after);
   return [
     accountOf('the upgrade: web', web ?? [], { balancersStay: false }),
     accountOf('the upgrade: the service of the sidecar', shop ?? [], { balancersStay: false }),

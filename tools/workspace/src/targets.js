@@ -101,7 +101,8 @@ function buildCommand(root) {
     inputs: [
       ...inputs,
       '^production',
-      '{workspaceRoot}/tools/image-builder/src/{bundle,lean-docker-client,lean-yargs,program}.ts',
+      // The command contains the digests of all images' sources.
+      { input: 'production', projects: ['packages/*', 'images/*', '@rollcall/image-builder'] },
     ],
     outputs: [...outputs, '{projectRoot}/dist/program'],
     dependsOn: [

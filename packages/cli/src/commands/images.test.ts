@@ -1,4 +1,4 @@
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
@@ -12,9 +12,10 @@ import { VERSION } from '../model/version.ts';
 const IMAGES = ['haproxy', 'webapp', 'sidecar', 'runtime'].map((name) => `rollcall/${name}`);
 
 /** Runs `images load` against an amd64 engine that, like Docker, stores names as the archive spells them. */
-async function load({ prefix = '', architecture = 'amd64' }) {
+async function load({ prefix = '', architecture = 'amd64', wanted = {} }) {
   const directory = await mkdtemp(join(tmpdir(), 'rollcall-'));
   onTestFinished(() => rm(directory, { recursive: true }));
+  await writeFile(join(directory, 'labels.json'), JSON.stringify(wanted));
   const file = join(directory, 'images.tar');
   const configs = IMAGES.map((image) => {
     const Labels = { 'org.opencontainers.image.title': image, 'org.opencontainers.image.version': VERSION };
@@ -42,6 +43,7 @@ async function load({ prefix = '', architecture = 'amd64' }) {
     stdout: { write: () => undefined },
     stderr: { write: (text) => (stderr += text) },
     signal: new AbortController().signal,
+    imageSources: directory,
     connect: async () => engine as Engine,
   });
   return { code, stderr, names: [...ids.keys()] };
@@ -52,6 +54,19 @@ it("`images load` gives the images in Podman's archive their short names", async
     code: 0,
     names: IMAGES,
     stderr: expect.not.stringContaining('Warning'),
+  });
+});
+
+it('`images load` rejects images of the same version from other sources', async () => {
+  const labels = {
+    'org.opencontainers.image.title': 'rollcall/runtime',
+    'org.opencontainers.image.version': VERSION,
+    'rollcall.sources': 'bb',
+  };
+  expect(await load({ wanted: { 'rollcall/runtime': labels } })).toEqual({
+    code: 1,
+    names: [],
+    stderr: expect.stringContaining(`this is Rollcall ${VERSION}+bb`),
   });
 });
 

@@ -2,6 +2,8 @@ import { readArchivedImages, writeArchive } from '../images/archive.ts';
 import { foreignArchitecture, loadArchive } from '../images/load.ts';
 import { obtainImage } from '../images/obtain.ts';
 import { dependentContainers, ownNames } from '../images/removable.ts';
+import { wantedBuild } from '../images/wanted-build.ts';
+import { buildText, isCurrent } from '../model/build.ts';
 import { CliError } from '../model/errors.ts';
 import { VERSION } from '../model/version.ts';
 import { filePath } from './options/common-options.ts';
@@ -63,15 +65,16 @@ async function load(file: string | undefined, host: CommandHost): Promise<void> 
   const path = requiredFile(file, 'load');
   const archived = await readArchivedImages(path);
   const missing = NEEDED.filter((name) => !archived.some((image) => image.name === name));
-  const other = archived.find(({ version }) => version !== VERSION)?.version;
   if (missing.length > 0) {
     const names = missing.map((name) => `rollcall/${name}`).join(', ');
     throw new CliError('FILE_UNFIT', `${path} does not contain ${names}`, { advice: SAVE_AGAIN });
   }
-  if (other !== undefined) {
+  for (const image of archived) {
+    const wanted = await wantedBuild(image.name, host);
+    if (isCurrent(image, wanted)) continue;
     throw new CliError(
       'FILE_UNFIT',
-      `${path} contains images of version ${other}, but this is Rollcall ${VERSION}`,
+      `${path} contains images of version ${buildText(image)}, but this is Rollcall ${buildText(wanted)}`,
       {
         advice: SAVE_AGAIN,
       },
@@ -93,7 +96,7 @@ async function load(file: string | undefined, host: CommandHost): Promise<void> 
   host.stdout.write(`loaded the images of version ${VERSION}\n`);
 }
 
-const SAVE_AGAIN = `Create the archive with \`rollcall images save FILE\` of version ${VERSION}.`;
+const SAVE_AGAIN = `Create the archive with \`rollcall images save FILE\` of version ${VERSION}, installed from the same package or commit.`;
 
 async function remove(file: string | undefined, host: CommandHost): Promise<void> {
   if (file !== undefined) throw new CliError('USAGE', '`images remove` takes no file');

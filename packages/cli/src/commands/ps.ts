@@ -1,5 +1,6 @@
 import { clientAddressWarnings } from '../cluster/client-addresses.ts';
 import { absentClusterAdvice } from '../cluster/lookup.ts';
+import { warnIfUpgradeDue } from '../images/running-builds.ts';
 import { overviewText } from '../output/overview-text.ts';
 import { createPaint } from '../output/text.ts';
 import { openCluster } from './open-cluster.ts';
@@ -34,5 +35,6 @@ export const ps = defineCommand({
       stdout.write(overviewText(overview, new Date(), createPaint(stdout), found.engine.host));
     else stderr.write([`there is no cluster "${found.name}"`, ...absentClusterAdvice(found), ''].join('\n'));
     for (const warning of await clientAddressWarnings(found)) progress.warn(warning);
+    await warnIfUpgradeDue(found, host);
   },
 });

@@ -1,12 +1,15 @@
 import { requireCluster } from '../cluster/lookup.ts';
 import { withUnmanagedNodes } from '../cluster/unmanaged.ts';
-import { versionNotes } from '../cluster/versions.ts';
 import { upgradedCluster } from '../deploy/desired/upgraded.ts';
+import { notUpgraded } from '../images/not-upgraded.ts';
+import { type OtherBuild, otherBuilds, otherBuildsText } from '../images/running-builds.ts';
+import { CliError } from '../model/errors.ts';
 import { VERSION } from '../model/version.ts';
 import { resultText } from '../output/result-text.ts';
 import { createPaint, list } from '../output/text.ts';
 import { openCluster } from './open-cluster.ts';
 import { clusterOptions, rolloutOptions } from './options/common-options.ts';
+import { flag } from './options/options.ts';
 import { defineCommand } from './parser/command.ts';
 
 export const upgrade = defineCommand({
@@ -19,7 +22,11 @@ export const upgrade = defineCommand({
     'If you built an image FROM a Rollcall image, rebuild it first. Otherwise its nodes keep their version, ' +
       'and the command lists them.',
   ],
-  options: { ...rolloutOptions, ...clusterOptions },
+  options: {
+    ...rolloutOptions,
+    'allow-downgrade': flag({ description: 'Also replace nodes that run a newer Rollcall' }),
+    ...clusterOptions,
+  },
   examples: [
     ['Upgrade the cluster', 'rollcall upgrade'],
     ['Upgrade three nodes at a time', 'rollcall upgrade --at-a-time 3'],
@@ -29,16 +36,31 @@ export const upgrade = defineCommand({
     const { 'at-a-time': atATime, order } = values;
     const orchestrator = await openCluster(values, host);
     const found = await requireCluster(await orchestrator.read());
+    if (!values['allow-downgrade']) rejectDowngrade(await otherBuilds(found, host));
     const desired = await upgradedCluster(found, { atATime, order }, host);
     const isChanged = await orchestrator.apply(desired, found, values);
 
     const now = await orchestrator.read();
+    const remaining = await notUpgraded(await otherBuilds(await withUnmanagedNodes(now), host), now.engine);
+    const notes = remaining.map(({ text }) => text);
+    const incomplete = `${found.name} is not fully upgraded to Rollcall ${VERSION}`;
+    if (remaining.some(({ isFailure }) => isFailure))
+      throw new CliError('IMAGE_UNFIT', incomplete, { advice: notes });
+    const outcome = notes.length > 0 ? incomplete : `${found.name} runs Rollcall ${VERSION}`;
     const paint = createPaint(host.stdout);
-    const headline = `${found.name} runs Rollcall ${VERSION}${isChanged ? '' : ' (no changes)'}`;
+    const headline = `${outcome}${isChanged ? '' : ' (no changes)'}`;
     host.stdout.write(
       resultText(headline, await orchestrator.status(), ['ps'], paint, { engineHost: now.engine.host }),
     );
-    const notes = await versionNotes(await withUnmanagedNodes(now), VERSION);
     if (notes.length > 0) host.stdout.write(`\n${list('Not upgraded', notes, paint)}`);
   },
 });
+
+/** @throws CliError `IMAGE_UNFIT` */
+function rejectDowngrade(others: readonly OtherBuild[]): void {
+  const newer = others.filter(({ isNewer }) => isNewer);
+  if (newer.length === 0) return;
+  throw new CliError('IMAGE_UNFIT', `this CLI (${VERSION}) is older than ${otherBuildsText(newer)}`, {
+    advice: 'Install the newer Rollcall, or add --allow-downgrade. Nothing was changed.',
+  });
+}

@@ -4,8 +4,9 @@ import { pipeline } from 'node:stream/promises';
 import { constants, createGunzip, createGzip } from 'node:zlib';
 import type { ArchiveEntry } from '@rollcall/docker';
 import * as v from 'valibot';
+import type { Build } from '../model/build.ts';
 import { CliError } from '../model/errors.ts';
-import { ownName, versionOf } from './own-images.ts';
+import { buildOf, ownName } from './own-images.ts';
 
 /** `manifest.json` of `docker save`, which names a configuration and the tags of each image. */
 const manifestFile = v.pipe(
@@ -23,12 +24,11 @@ const configFile = v.pipe(
 );
 
 /** One of Rollcall's images in an archive. */
-export interface ArchivedImage {
+export interface ArchivedImage extends Build {
   /** The name without `rollcall/`, such as `webapp`. */
   readonly name: string;
   /** The full name in the archive, such as `docker.io/rollcall/webapp:latest`. */
   readonly tag: string;
-  readonly version: string;
   /** The architecture in Docker's spelling, such as `amd64` or `arm64`. */
   readonly architecture: string | undefined;
 }
@@ -67,8 +67,8 @@ export async function readArchivedImages(file: string): Promise<ArchivedImage[]>
       const { architecture, config } = v.parse(configFile, files.get(Config));
       return RepoTags.flatMap((tag) => {
         const name = ownName(tag);
-        const version = name === undefined ? undefined : versionOf(name, { id: Config, config });
-        return name === undefined || version === undefined ? [] : [{ name, tag, version, architecture }];
+        const build = name === undefined ? undefined : buildOf(name, { config });
+        return name === undefined || !build ? [] : [{ name, tag, ...build, architecture }];
       });
     });
   } catch (cause) {

@@ -1,4 +1,4 @@
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { writeSources } from '@rollcall/images';
@@ -64,7 +64,7 @@ describe('an image of Rollcall', () => {
   });
 
   it.each([
-    ['another version', image('odd', '0.0.1'), 'is version 0.0.1'],
+    ['another version', image('odd', '0.0.1'), `is version 0.0.1, not ${VERSION}`],
     ['another image', image('odd', VERSION, 'rollcall/haproxy'), 'is not rollcall/webapp'],
   ])('is rejected when the registry has %s under its name', async (_, odd, words) => {
     vi.stubEnv('ROLLCALL_REGISTRY', 'registry.example.com');
@@ -109,6 +109,51 @@ describe('an image of Rollcall', () => {
   it('of another version is used where no other can be had', async () => {
     const { engine } = engineWith({ [webapp]: image('old', '0.0.1') });
     expect(await ownImage(engine, webapp, host)).toBe('old');
+  });
+});
+
+describe('an image of the same version', () => {
+  const from = (sources: string): LocalImage => ({
+    id: sources,
+    config: { Labels: { ...image('').config.Labels, 'rollcall.sources': sources } },
+  });
+
+  async function expecting(sources: string) {
+    const imageSources = await mkdtemp(join(tmpdir(), 'rollcall-'));
+    onTestFinished(() => rm(imageSources, { recursive: true }));
+    await writeFile(
+      join(imageSources, 'labels.json'),
+      JSON.stringify({ [webapp]: from(sources).config.Labels }),
+    );
+    vi.stubEnv('ROLLCALL_REGISTRY', 'registry.example.com');
+    return { ...host, imageSources };
+  }
+
+  it.each([
+    ['other', from('aa')],
+    ['unknown', image('old')],
+  ])('is replaced if it has %s sources', async (_, old) => {
+    const { engine } = engineWith({ [webapp]: old }, { [published]: from('bb') });
+    expect(await obtainImage(engine, webapp, await expecting('bb'))).toBe('bb');
+  });
+
+  it('is taken from neither a registry nor the local engine if it has other sources', async () => {
+    const architecture = async () => 'amd64';
+    const server = {
+      ...engineWith({}, { [published]: from('aa') }).engine,
+      host: 'ssh://server',
+      architecture,
+    };
+    const imageContent = async () => ({ digest: 'local', architecture: 'amd64' });
+    const connect = async () => ({
+      ...engineWith({ [webapp]: from('aa') }).engine,
+      architecture,
+      imageContent,
+    });
+    await expect(obtainImage(server, webapp, { ...(await expecting('bb')), connect })).rejects.toMatchObject({
+      code: 'IMAGE_ABSENT',
+      advice: expect.arrayContaining([`${published} is version ${VERSION}+aa, not ${VERSION}+bb.`]),
+    });
   });
 });
 

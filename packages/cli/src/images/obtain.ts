@@ -1,16 +1,18 @@
 import type { Engine } from '../engine/engine.ts';
+import { buildText, isCurrent, isNewer } from '../model/build.ts';
 import { CliError } from '../model/errors.ts';
 import type { Progress } from '../model/progress.ts';
 import { VERSION } from '../model/version.ts';
-import { isInUse, ownName, versionOf } from './own-images.ts';
+import { buildOf, isInUse, ownName } from './own-images.ts';
 import { tryPull } from './pull.ts';
 import { configuredRegistry } from './registry.ts';
 import { shipImage } from './ship/ship.ts';
+import { wantedBuild } from './wanted-build.ts';
 
 /** The part of a command's host that obtaining an image needs. */
 export interface ImageHost {
   readonly progress: Progress;
-  /** The directory with the sources of Rollcall's images, if the package includes them. */
+  /** The directory with the labels of Rollcall's images, and their sources if the package includes them. */
   readonly imageSources?: string;
   readonly signal?: AbortSignal;
   /** Connects to the engine that `docker` uses. */
@@ -29,7 +31,7 @@ export async function otherEngine(engine: Engine, host: ImageHost): Promise<Engi
 }
 
 /**
- * Returns the ID of one of Rollcall's images. An image of another version is kept while it is in use, so that nothing
+ * Returns the ID of one of Rollcall's images. An image from other sources is kept while it is in use, so that nothing
  * changes under a running cluster.
  *
  * @param image `rollcall/<name>`
@@ -38,8 +40,9 @@ export async function otherEngine(engine: Engine, host: ImageHost): Promise<Engi
 export async function ownImage(engine: Engine, image: string, host: ImageHost): Promise<string> {
   const present = await engine.finishedImage(image);
   if (!present) return await obtainImage(engine, image, host);
-  const version = versionOf(ownName(image) ?? image, present);
-  if (version === undefined || version === VERSION) return present.id;
+  const name = ownName(image) ?? image;
+  const found = buildOf(name, present);
+  if (!found || isCurrent(found, await wantedBuild(name, host))) return present.id;
   if (isInUse(present, await engine.containers())) return present.id;
   return await obtainImage(engine, image, host).catch((error: unknown) => {
     if (error instanceof CliError && error.code === 'IMAGE_ABSENT') return present.id;
@@ -48,7 +51,7 @@ export async function ownImage(engine: Engine, image: string, host: ImageHost): 
 }
 
 /**
- * Ensures that the image's name refers to this version of Rollcall. The image is pulled from ROLLCALL_REGISTRY,
+ * Ensures that the image's name refers to a build of this command's sources. It is pulled from ROLLCALL_REGISTRY,
  * sent from the engine that `docker` uses, or built from the bundled sources. Existing containers keep their image.
  *
  * @param image `rollcall/<name>`
@@ -58,21 +61,33 @@ export async function ownImage(engine: Engine, image: string, host: ImageHost): 
 export async function obtainImage(engine: Engine, image: string, host: ImageHost): Promise<string> {
   const name = ownName(image) ?? image;
   const present = await engine.finishedImage(image);
-  if (present && versionOf(name, present) === VERSION) return present.id;
+  const found = buildOf(name, present);
+  const wanted = await wantedBuild(name, host);
+  if (present && isCurrent(found, wanted)) return present.id;
   const problems: string[] = [];
   const id =
     (await pull(engine, name, host, problems)) ??
     (await ship(engine, name, host)) ??
     (await build(engine, name, host, problems));
-  if (id !== undefined) return id;
+  if (id !== undefined) {
+    if (found && isNewer(found, wanted))
+      host.progress.warn(
+        `${image} at ${engine.host} was downgraded from ${buildText(found)} to ${buildText(wanted)}`,
+      );
+    return id;
+  }
+  if (found) problems.unshift(`Its ${image} is version ${buildText(found)}.`);
   throw new CliError(
     'IMAGE_ABSENT',
-    `the engine at ${engine.host} has no image "${image}" of version ${VERSION}`,
+    `the engine at ${engine.host} has no image "${image}" of version ${buildText(wanted)}`,
     {
       advice: [
         ...problems,
         'Load it with `rollcall images load FILE`, set ROLLCALL_REGISTRY to a registry that has it, ' +
           `or build it in a clone of Rollcall: \`npx nx build @rollcall/${name}-image\`.`,
+        ...(found?.version === VERSION
+          ? ['In a clone, `npm run build` updates both the images and the CLI.']
+          : []),
       ],
     },
   );
@@ -82,24 +97,27 @@ export async function obtainImage(engine: Engine, image: string, host: ImageHost
 async function pull(
   engine: Engine,
   name: string,
-  { progress }: ImageHost,
+  host: ImageHost,
   problems: string[],
 ): Promise<string | undefined> {
   const registry = configuredRegistry(process.env);
   if (registry === undefined) return undefined;
   const reference = `${registry}/rollcall/${name}:${VERSION}`;
-  const problem = await tryPull(engine, reference, progress);
+  const problem = await tryPull(engine, reference, host.progress);
   if (problem !== undefined) {
     problems.push(problem);
     return undefined;
   }
   const pulled = await engine.finishedImage(reference);
-  const version = pulled && versionOf(name, pulled);
-  const isRight = version === VERSION;
+  const found = buildOf(name, pulled);
+  const wanted = await wantedBuild(name, host);
+  const isRight = isCurrent(found, wanted);
   if (isRight) await engine.tagImage(reference, `rollcall/${name}`);
   await engine.removeImage(reference);
   if (isRight) return pulled?.id;
-  problems.push(`${reference} is ${version === undefined ? `not rollcall/${name}` : `version ${version}`}.`);
+  problems.push(
+    `${reference} is ${found ? `version ${buildText(found)}, not ${buildText(wanted)}` : `not rollcall/${name}`}.`,
+  );
   return undefined;
 }
 
@@ -115,8 +133,8 @@ async function ship(engine: Engine, name: string, host: ImageHost): Promise<stri
     });
   }
   const [found, content] = await Promise.all([local.finishedImage(image), local.imageContent(image)]);
-  if (!found || versionOf(name, found) !== VERSION || content?.architecture !== architecture)
-    return undefined;
+  const isRight = isCurrent(buildOf(name, found), await wantedBuild(name, host));
+  if (!found || !isRight || content?.architecture !== architecture) return undefined;
   await shipImage({ from: local, to: engine, id: found.id, name: image, title: image }, host);
   return await engine.imageId(image);
 }

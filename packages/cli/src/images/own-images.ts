@@ -1,9 +1,12 @@
+import type { Build } from '../model/build.ts';
 import type { EngineContainer } from '../model/engine-container.ts';
 import type { LocalImage } from '../model/image-config.ts';
 import { CLUSTER_LABEL, isAuxiliary } from '../model/labels.ts';
 
 export const TITLE = 'org.opencontainers.image.title';
 const VERSION = 'org.opencontainers.image.version';
+const SOURCES = 'rollcall.sources';
+const COMMITTED = 'rollcall.committed';
 
 /** An image's name without the `localhost/` or `docker.io/` that Podman puts before it. */
 export function shortName(image: string): string {
@@ -15,10 +18,16 @@ export function ownName(image: string): string | undefined {
   return /^rollcall\/([a-z0-9][a-z0-9-]*)(?::latest)?$/.exec(shortName(image))?.[1];
 }
 
-/** Returns the Rollcall version of an image; undefined for a derived image that only inherits the labels. */
-export function versionOf(name: string, { config }: LocalImage): string | undefined {
-  const { [TITLE]: title, [VERSION]: version } = config.Labels ?? {};
-  return title === `rollcall/${name}` ? version : undefined;
+/** Returns what an image was built from; undefined for a derived image that only inherits the labels. */
+export function buildOf(name: string, image: Pick<LocalImage, 'config'> | undefined): Build | undefined {
+  const {
+    [TITLE]: title,
+    [VERSION]: version,
+    [SOURCES]: sources,
+    [COMMITTED]: date,
+  } = image?.config.Labels ?? {};
+  if (title !== `rollcall/${name}` || version === undefined) return undefined;
+  return { version, sources, committedAt: Number(date) || undefined };
 }
 
 /** Whether any cluster, or another container of the image, could be affected by a different version. */

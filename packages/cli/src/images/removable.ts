@@ -3,7 +3,7 @@ import type { EngineContainer } from '../model/engine-container.ts';
 import { parseKeptName } from '../model/kept-name.ts';
 import { LOCK_LABEL } from '../model/labels.ts';
 import { isReleaseName } from '../model/release-name.ts';
-import { ownName, shortName, versionOf } from './own-images.ts';
+import { buildOf, ownName, shortName } from './own-images.ts';
 import { MADE_FROM } from './wrap/node-image.ts';
 
 /** These images have no labels: the base layer, and the empty image for the lock. */
@@ -14,10 +14,10 @@ const isKeptName = (name: string) => parseKeptName(name) !== undefined || isRele
 
 /** Returns the tags that Rollcall pulled or built. Images that users derived from them are not included. */
 export function ownNames(images: readonly EngineImage[]): string[] {
-  return images.flatMap(({ id, names, labels }) =>
+  return images.flatMap(({ names, labels }) =>
     names.filter((name) => {
       const own = ownName(name);
-      if (own !== undefined && versionOf(own, { id, config: { Labels: labels } }) !== undefined) return true;
+      if (own !== undefined && buildOf(own, { config: { Labels: labels } }) !== undefined) return true;
       // Derived images inherit the label, so the name must also be one that `rollcall up` gives to a wrapped image.
       const isWrapped = labels[MADE_FROM] !== undefined && /[:-]node$|(^|\/)rollcall-node:/.test(name);
       return isWrapped || isKeptName(name) || PLAIN.includes(shortName(name));

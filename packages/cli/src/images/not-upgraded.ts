@@ -1,0 +1,44 @@
+import type { Engine } from '../engine/engine.ts';
+import { isWrapped } from '../engine/wrap-label.ts';
+import type { FoundContainer } from '../model/container.ts';
+import { ownName } from './own-images.ts';
+import { type OtherBuild, otherBuildsText } from './running-builds.ts';
+
+export interface NotUpgraded {
+  /** The nodes, their version and the remedy. */
+  readonly text: string;
+  /** False if the user builds the image or manages the container, so that `upgrade` cannot replace it. */
+  readonly isFailure: boolean;
+}
+
+/** Explains the builds that remain after an upgrade, with one line for each image and remedy. */
+export async function notUpgraded(others: readonly OtherBuild[], engine: Engine): Promise<NotUpgraded[]> {
+  const lines: NotUpgraded[] = [];
+  for (const { nodes, build } of others) {
+    const remedies: NotUpgraded[] = [];
+    for (const node of nodes) remedies.push(await remedyFor(node, engine));
+    for (const [text, isFailure] of new Map(remedies.map((each) => [each.text, each.isFailure]))) {
+      const affected = nodes.filter((_, index) => remedies[index]?.text === text);
+      lines.push({ text: `${otherBuildsText([{ nodes: affected, build }])}: ${text}`, isFailure });
+    }
+  }
+  return lines;
+}
+
+async function remedyFor(
+  { spec, imageId, compose, isByHand }: FoundContainer,
+  engine: Engine,
+): Promise<NotUpgraded> {
+  const image = spec?.image ?? 'its image';
+  const manual = (text: string) => ({ text, isFailure: false });
+  const failure = (text: string) => ({ text: `${text}, then run \`rollcall upgrade\``, isFailure: true });
+  if (compose) return manual(`update ${image}, then run \`rollcall deploy --compose\``);
+  if (isByHand) return manual(`update ${image}, then recreate the container`);
+  if (!spec || ownName(image) !== undefined || !(await engine.hasRuntime(image)))
+    return failure('check `rollcall ps`');
+  if (await isWrapped(engine, imageId, (await engine.finishedImage(imageId))?.config.Labels))
+    return failure(`create ${image} again from its original with \`rollcall wrap\``);
+  if (spec.isFromFile)
+    return manual('run `rollcall deploy`; rebuild the image first unless the Compose file builds it');
+  return manual(`rebuild ${image}, then run \`rollcall upgrade\``);
+}

@@ -1,0 +1,94 @@
+/** Compares the builds that a cluster's nodes run with those of this command. */
+import * as v from 'valibot';
+import type { Cluster } from '../cluster/cluster.ts';
+import { withUnmanagedNodes } from '../cluster/unmanaged.ts';
+import type { Engine } from '../engine/engine.ts';
+import { type Build, buildText, isCurrent, isNewer } from '../model/build.ts';
+import { displayName, type FoundContainer, isLive } from '../model/container.ts';
+import { CliError } from '../model/errors.ts';
+import type { ImageHost } from './obtain.ts';
+import { buildOf, ownName } from './own-images.ts';
+import { wantedBuild } from './wanted-build.ts';
+
+/** Files stay with the runtime when an image copies it or overrides its labels. Version 0.1.0 has only the second. */
+const STAMP = '/opt/rollcall/role/sources.json';
+const MANIFEST = '/opt/rollcall/node_modules/@rollcall/handler/package.json';
+const stamp = v.pipe(
+  v.string(),
+  v.parseJson(),
+  v.object({
+    image: v.optional(v.string(), 'rollcall/runtime'),
+    version: v.pipe(v.string(), v.regex(/^[\w.+-]+$/)),
+    sources: v.optional(v.pipe(v.string(), v.hexadecimal())),
+  }),
+);
+
+/** Running nodes of one image that is not known to be built from this command's sources. */
+export interface OtherBuild {
+  readonly nodes: readonly FoundContainer[];
+  /** Undefined if none of the nodes reports it. */
+  readonly build: Build | undefined;
+  readonly isNewer: boolean;
+}
+
+export async function otherBuilds(
+  { engine, containers }: Pick<Cluster, 'engine' | 'containers'>,
+  host: ImageHost,
+): Promise<OtherBuild[]> {
+  const live = containers.filter(isLive);
+  const reading = [...new Set(live.map(({ imageId }) => imageId))].map(async (id): Promise<OtherBuild[]> => {
+    const nodes = live.filter(({ imageId }) => imageId === id);
+    const build = await readStamp(nodes, engine);
+    if (!build) return [{ nodes, build, isNewer: false }];
+    const name = ownName(build.image) ?? '';
+    const wanted = await wantedBuild(name, host);
+    if (isCurrent(build, wanted)) return [];
+    // Only labels have the commit's date, because a new commit alone must not change an image's files.
+    const images = await Promise.all(
+      [id, `rollcall/${name}:latest`].map((each) => engine.finishedImage(each)),
+    );
+    const dated = images.map((image) => buildOf(name, image)).find((each) => each?.sources === build.sources);
+    return [{ nodes, build, isNewer: isNewer({ ...build, committedAt: dated?.committedAt }, wanted) }];
+  });
+  return (await Promise.all(reading)).flat();
+}
+
+async function readStamp(nodes: readonly FoundContainer[], engine: Engine) {
+  for (const { id } of nodes) {
+    const text = (await engine.readFile(id, STAMP)) ?? (await engine.readFile(id, MANIFEST));
+    const parsed = v.safeParse(stamp, text);
+    if (parsed.success) return parsed.output;
+  }
+  return undefined;
+}
+
+/** Such as `ha (0.1.0); s1, s2 (0.2.0+1f0c9a7e)`. */
+export function otherBuildsText(builds: readonly Pick<OtherBuild, 'nodes' | 'build'>[]): string {
+  return builds
+    .map(
+      ({ nodes, build }) =>
+        `${nodes.map(displayName).join(', ')} (${build ? buildText(build) : 'unknown version'})`,
+    )
+    .join('; ');
+}
+
+/** Warns if the cluster or the CLI needs an upgrade. A check that fails does not fail the command. */
+export async function warnIfUpgradeDue(cluster: Cluster, host: ImageHost): Promise<void> {
+  let others: OtherBuild[];
+  try {
+    others = (await otherBuilds(await withUnmanagedNodes(cluster), host)).filter(({ build }) => build);
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error;
+    return host.progress.warn(`cannot check whether an upgrade is due: ${error.message}`);
+  }
+  const newer = others.filter((each) => each.isNewer);
+  if (newer.length > 0) {
+    host.progress.warn(`this CLI is older than ${otherBuildsText(newer)}. Install the newer Rollcall.`);
+  } else if (others.length > 0) {
+    const advice =
+      cluster.containers.length > 0 ? 'Run `rollcall upgrade`.' : 'Rebuild their images, and recreate them.';
+    host.progress.warn(
+      `an upgrade is due for ${otherBuildsText(others)}, whose Rollcall sources differ from this CLI's. ${advice}`,
+    );
+  }
+}
