@@ -4,9 +4,9 @@ import { connectEngine, type Engine, findImage } from '@rollcall/engine';
 import { buildImageProject } from '@rollcall/image-builder';
 import { buildCarried, writeSources } from '@rollcall/images';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { sourceOf } from '../src/build-image-project.ts';
 import { contextToCarry } from '../src/context.ts';
 import { readImageProject } from '../src/image-project.ts';
+import { sourceOf } from '../src/source.ts';
 import { TestWorkspace } from '../src/test-workspace.ts';
 
 let engine: Engine;
@@ -113,6 +113,9 @@ test('an image and its parent are built from sources that a package carries, and
   const parent = await imageProject(scratch);
   const dockerfile = `FROM rollcall/${parent.name}\nCOPY rootfs/ /child/\n`;
   const child = await imageProject(dockerfile, [`@rollcall/${parent.name}-image`]);
+  // The engine has the parent in the same version, but from other sources.
+  await buildImageProject(engine, parent.directory);
+  await write(parent.name, scratch, 'changed');
   const projects = await Promise.all([child, parent].map(({ directory }) => readImageProject(directory)));
   const carried = workspace.directoryOf('carried');
   await writeSources(
