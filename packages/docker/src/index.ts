@@ -20,6 +20,7 @@ export { type NoEngineCode, NoEngineError, SshError, statusOf } from './errors.t
 export { engineAt, type FoundEngine, findEngine, usualHosts } from './find-engine.ts';
 export { hasBuildKit, progressError } from './images.ts';
 export { layerArchive, lowerLayers } from './layer-archive.ts';
+export { hasContainerdStore, withLocalImages } from './local-images.ts';
 export {
   type Chunks,
   type ExecConnection,

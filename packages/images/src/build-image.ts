@@ -1,5 +1,12 @@
 import type { Readable } from 'node:stream';
-import { type ArchiveFile, archiveOf, type Docker, hasBuildKit, progressError } from '@rollcall/docker';
+import {
+  type ArchiveFile,
+  archiveOf,
+  type Docker,
+  hasBuildKit,
+  progressError,
+  withLocalImages,
+} from '@rollcall/docker';
 import type Dockerode from 'dockerode';
 import { BuildOutput } from './build-output.ts';
 import type { Engine } from './engine.ts';
@@ -25,9 +32,12 @@ export interface BuildRequest {
 /** How many lines of a failed build's output to include in the error. */
 const lastLines = 25;
 
+/** One of Rollcall's images in FROM, `COPY --from` or `RUN --mount`, outside a comment. */
+const ownImage = /(?<=^\s*FROM\s+(?:--\S+\s+)*|^(?!\s*#).*[-,=]from=)rollcall\/[\w./:@-]+/gim;
+
 /**
  * Builds an image through the Engine API, without the Docker CLI. It uses BuildKit if available, and the
- * engine's own builder otherwise.
+ * engine's own builder otherwise. An image named `rollcall/*` is taken from the engine, never from a registry.
  *
  * @throws ImageError BUILD_FAILED with the last lines of the failed step
  */
@@ -65,8 +75,15 @@ async function build(
     forcerm: true,
     ...(buildKit ? { version: '2' } : {}),
   };
-  const stream = await docker.buildImage(contextArchive(request.context), options);
-  return await progressError(docker, stream, (event) => output.add(event));
+  const text = String(request.context.get(request.dockerfile)?.content ?? '');
+  const parents = [...new Set(text.match(ownImage))];
+  return await withLocalImages(docker, parents, async (names) => {
+    const content = text.replace(ownImage, (image) => names[parents.indexOf(image)] ?? '');
+    const context = new Map(request.context);
+    if (content !== text) context.set(request.dockerfile, { content });
+    const stream = await docker.buildImage(contextArchive(context), options);
+    return await progressError(docker, stream, (event) => output.add(event));
+  });
 }
 
 /**

@@ -1,11 +1,12 @@
-import { randomBytes } from 'node:crypto';
 import {
   archiveOf,
   type Container,
   type Docker,
   hasBuildKit,
+  hasContainerdStore,
   progressError,
   statusOf,
+  withLocalImages,
 } from '@rollcall/docker';
 import { pruneWrapCache } from './build-cache.ts';
 import { withUnstartedContainer } from './unstarted-container.ts';
@@ -17,9 +18,6 @@ export const RUNTIME_IMAGE = 'rollcall/runtime';
 const FAST_EXPORT = {
   outputs: JSON.stringify([{ Type: 'moby', Attrs: { compression: 'gzip', 'compression-level': '1' } }]),
 };
-
-/** A younger temporary tag may belong to a wrap in another process. */
-const ABANDONED_AFTER_MS = 3_600_000;
 
 /** Over SSH, each concurrent request is a process on both machines. */
 const CONCURRENT_INSPECTIONS = 3;
@@ -36,38 +34,28 @@ export async function buildFrom(
   { finishedId, dockerfile, files }: Recipe,
   labels: Readonly<Record<string, string>>,
 ): Promise<string> {
-  const [original, runtime, { SystemTime, DriverStatus }] = await Promise.all([
+  const [original, runtime, info] = await Promise.all([
     docker.getImage(finishedId).inspect(),
     docker.getImage(RUNTIME_IMAGE).inspect(),
     docker.info(),
   ]);
-  const startedAt = new Date(SystemTime);
-  const version = `${startedAt.getTime()}-${randomBytes(6).toString('hex')}`;
-  const finished = `${ORIGINAL_TAG}:${version}`;
-  // Without its platform, the builder would look for an image of another architecture in a registry.
+  const startedAt = new Date(info.SystemTime);
+  const options = { t: tag, labels: { ...labels }, ...(hasContainerdStore(info) && FAST_EXPORT) };
+  // Without its platform, the builder would not accept an image of another architecture.
   const isForeign = original.Architecture !== runtime.Architecture;
-  const from = isForeign ? `--platform=${original.Os}/${original.Architecture} ${finished}` : finished;
-  await docker.getImage(finishedId).tag({ repo: ORIGINAL_TAG, tag: version });
+  const platform = isForeign ? `--platform=${original.Os}/${original.Architecture} ` : '';
   try {
-    const context = { dockerfile: dockerfile.replace(ORIGINAL_TAG, from), files };
-    const isContainerd = JSON.stringify(DriverStatus ?? []).includes('io.containerd.snapshotter');
-    return await build(docker, context, { t: tag, labels: { ...labels }, ...(isContainerd && FAST_EXPORT) });
+    return await withLocalImages(docker, [original.Id, RUNTIME_IMAGE], ([originalName, runtimeName]) => {
+      const local = dockerfile
+        .replace(`FROM ${ORIGINAL_TAG}`, `FROM ${platform}${originalName}`)
+        .replace(`FROM ${RUNTIME_IMAGE}`, `FROM ${runtimeName}`);
+      return build(docker, { dockerfile: local, files }, options);
+    });
   } finally {
-    await docker.getImage(finished).remove({ noprune: true });
-    await removeAbandonedTags(docker, startedAt).catch(() => undefined);
     if (await hasBuildKit(docker)) {
       // The image is usable without this, and a proxy in front of the engine may forbid it.
       await pruneWrapCache(docker, { startedAt, runtimeSize: runtime.Size }).catch(() => undefined);
     }
-  }
-}
-
-/** An interrupted wrap leaves its temporary tag, which would keep the original image forever. */
-async function removeAbandonedTags(docker: Docker, now: Date): Promise<void> {
-  const images = await docker.listImages({ filters: { reference: [ORIGINAL_TAG] } });
-  for (const tag of images.flatMap(({ RepoTags }) => RepoTags ?? [])) {
-    const [, createdAt] = new RegExp(`${ORIGINAL_TAG}:(\\d+)-`).exec(tag) ?? [];
-    if (now.getTime() - Number(createdAt) > ABANDONED_AFTER_MS) await docker.getImage(tag).remove();
   }
 }
 

@@ -1,6 +1,6 @@
 /** Distinguishes images that were built or loaded on an engine from those that it pulled. */
 import { type Docker, inspectInRegistry } from '@rollcall/docker';
-import { namesRegistry, repositoryName } from '../model/image-name.ts';
+import { isOwnRepository, namesRegistry, repositoryName } from '../model/image-name.ts';
 import type { InspectedImage } from './image-content.ts';
 import type { ImageOrigin } from './image-store.ts';
 
@@ -18,6 +18,7 @@ export async function findOrigin(
   name: string,
   { RepoDigests, Descriptor }: InspectedImage,
 ): Promise<ImageOrigin> {
+  if (isOwnRepository(name)) return 'local';
   const repository = repositoryName(name);
   // A digest in another repository does not show that this one has the image.
   if (!Descriptor) return RepoDigests?.map(repositoryName).includes(repository) ? 'registry' : 'local';

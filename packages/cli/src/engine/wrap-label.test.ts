@@ -12,6 +12,7 @@ const label = fc.record({
   content: text,
   inputs: text,
   isAutomatic: fc.boolean(),
+  hasLocalRuntime: fc.boolean(),
 });
 
 it('reads back any label, and rejects a truncated one', () => {

@@ -20,6 +20,8 @@ export interface WrapLabel {
   readonly inputs?: string;
   /** Set if `up` or `deploy` built the image. Such an image is removed when it is no longer needed. */
   readonly isAutomatic?: boolean;
+  /** The build could only use the engine's runtime. Before version 0.2.0, it could take one from Docker Hub. */
+  readonly hasLocalRuntime?: boolean;
 }
 
 type Labels = Readonly<Record<string, string>> | null | undefined;
@@ -34,7 +36,13 @@ const schema = v.pipe(
     v.string(),
     v.string(),
     v.optional(
-      v.object({ source: v.string(), content: v.string(), inputs: v.string(), isAutomatic: v.boolean() }),
+      v.object({
+        source: v.string(),
+        content: v.string(),
+        inputs: v.string(),
+        isAutomatic: v.boolean(),
+        hasLocalRuntime: v.exactOptional(v.boolean()),
+      }),
     ),
   ]),
 );

@@ -6,7 +6,7 @@ const COMMAND = 'opt/rollcall/app/command';
 const ENTRYPOINT = 'opt/rollcall/app/entrypoint';
 const STOP_SIGNAL = 'opt/rollcall/scandir/app/down-signal';
 
-/** The temporary tag of the original image during a wrap. BuildKit does not accept an image ID in FROM. */
+/** Stands for the original image in a recipe. The build replaces it with a temporary tag. */
 export const ORIGINAL_TAG = 'rollcall-finished';
 
 /** The port that an app listens on, or `none` for a worker. */

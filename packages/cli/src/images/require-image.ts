@@ -1,12 +1,11 @@
 import type { Engine } from '../engine/engine.ts';
 import { CliError } from '../model/errors.ts';
+import { isOwnRepository } from '../model/image-name.ts';
 import { type ImageHost, ownImage } from './obtain.ts';
-import { ownName, shortName } from './own-images.ts';
+import { ownName } from './own-images.ts';
 import { tryPull } from './pull.ts';
 
 const IMAGE_ID = /^(?:sha256:[0-9a-f]+|[0-9a-f]{12,64})$/;
-/** The names that Rollcall gives to images on an engine. On Docker Hub, anyone could own them. */
-const LOCAL_NAME = /^rollcall(?:\/|-kept\/|-partial\/|-release\/|-node:)/;
 
 /**
  * Returns the ID of an image that must already contain the runtime.
@@ -49,5 +48,5 @@ export async function requireImage(engine: Engine, image: string, host: ImageHos
 
 /** Whether a name has a meaning only on one engine, so that it must never be pulled. */
 export function isLocalName(image: string): boolean {
-  return IMAGE_ID.test(image) || LOCAL_NAME.test(shortName(image));
+  return IMAGE_ID.test(image) || isOwnRepository(image);
 }

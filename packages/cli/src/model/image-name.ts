@@ -15,3 +15,8 @@ export function repositoryName(image: string): string {
     .replace(/:[^/]+$/, '')
     .replace(/^(?:(?:index\.)?docker\.io\/)?(?:library\/)?/, '');
 }
+
+/** Whether Rollcall gives such names to images on an engine. On Docker Hub, anyone could own them. */
+export function isOwnRepository(image: string): boolean {
+  return /^(?:localhost\/)?rollcall(?:(?:-kept|-partial|-release)?\/|-node$)/.test(repositoryName(image));
+}

@@ -4,8 +4,10 @@ import { resolve } from 'node:path';
 import * as v from 'valibot';
 import type { Engine } from '../../engine/engine.ts';
 import { type ImageHost, ownImage } from '../../images/obtain.ts';
-import { ownName, shortName } from '../../images/own-images.ts';
+import { ownName } from '../../images/own-images.ts';
 import { CliError } from '../../model/errors.ts';
+import { isOwnRepository } from '../../model/image-name.ts';
+import { parseArchitecture } from './architecture.ts';
 
 const strings = v.fallback(v.record(v.string(), v.nullable(v.string())), {});
 const buildSection = v.object({
@@ -13,24 +15,65 @@ const buildSection = v.object({
   dockerfile: v.fallback(v.string(), 'Dockerfile'),
   dockerfile_inline: v.fallback(v.optional(v.string()), undefined),
   args: strings,
+  additional_contexts: strings,
+  platforms: v.fallback(v.array(v.string()), []),
 });
 
-/** FROM, `COPY --from=`, `RUN --mount=from=`, and the default of an ARG that one of them may use. */
-const REFERENCE = /(?:^\s*FROM\s+(?:--\S+\s+)*|^\s*ARG\s+\w+=|[-,=]from=)["']?([^\s"',]+)/gim;
+/** FROM with its options, `COPY --from=` and `RUN --mount=from=`. */
+const REFERENCE = /(?:^\s*FROM\s+((?:--\S+\s+)*)|[-,=]from=)([^\s,]+)/gim;
+/** Compose doubles the dollar signs of an inline Dockerfile. */
+const VARIABLE = /\$+(?:(\w+)|\{(\w+)(?::?([-+])([^{}]*))?\})/g;
 
-/** A name in Rollcall's namespace, whose rest may be a tag, a digest or a variable. */
-const OWN_NAMESPACE = /^rollcall\/[^/]+$/;
+type Section = Readonly<Record<string, unknown>>;
+
+interface Reference {
+  readonly image: string;
+  /** The platforms that the build requests it for, apart from the service's. */
+  readonly platforms: readonly string[];
+}
 
 /** @param build a `build` section as Compose has resolved it */
-export async function ownBaseImages(build: Readonly<Record<string, unknown>>): Promise<string[]> {
-  const { context, dockerfile, dockerfile_inline: inline, args } = v.parse(buildSection, build);
+export async function ownBaseImages(build: Section): Promise<string[]> {
+  return [...new Set((await ownReferences(build)).map(({ image }) => image))];
+}
+
+async function ownReferences(build: Section): Promise<Reference[]> {
+  const section = v.parse(buildSection, build);
+  const { context, dockerfile, dockerfile_inline: inline, args, platforms } = section;
   // The context may be a URL, and Compose reports a missing Dockerfile itself.
   const text = inline ?? (await readFile(resolve(context, dockerfile), 'utf8').catch(() => ''));
-  const references = [...text.replace(/^\s*#.*$/gm, '').matchAll(REFERENCE)].map(([, name]) => name);
-  const names = [...references, ...Object.values(args)].map((name) =>
-    shortName(name ?? '').replace(/:latest$/, ''),
+  const contexts = Object.values(section.additional_contexts).map(
+    (source) => /^docker-image:\/\/(.*)/.exec(source ?? '')?.[1],
   );
-  return [...new Set(names)].filter((name) => OWN_NAMESPACE.test(name));
+  const given = [...Object.values(args), ...contexts].map((image) => ({ image: image ?? '', platforms: [] }));
+  return [...referencesIn(text, args), ...given]
+    .map((each) => ({
+      image: each.image.replace(/^(?:localhost|(?:index\.)?docker\.io)\/|:latest$/g, ''),
+      platforms: [...platforms, ...each.platforms],
+    }))
+    .filter(({ image }) => isOwnRepository(image) && image.split('/').length <= 2);
+}
+
+/** Returns everything that may be an image. That includes the value of each ARG, however it is used. */
+function* referencesIn(dockerfile: string, args: v.InferOutput<typeof strings>): Generator<Reference> {
+  const variables = new Map<string, string>();
+  const expand = (word: string) =>
+    word.replace(VARIABLE, (_, bare, braced, operator, other = '') => {
+      const value = variables.get(bare ?? braced) ?? '';
+      return operator === '+' ? value && other : value || other;
+    });
+  const continuation = /^\s*#\s*escape\s*=\s*`/im.test(dockerfile) ? /`\s*\n/g : /\\\s*\n/g;
+  const text = dockerfile.replace(/^\s*#.*$|["']/gm, '').replace(continuation, '');
+  for (const line of text.split('\n')) {
+    const [, declarations = ''] = /^\s*ARG\s(.*)/i.exec(line) ?? [];
+    for (const [, name = '', fallback = ''] of declarations.matchAll(/(\w+)(?:=(\S*))?/g)) {
+      const value = args[name] ?? expand(fallback);
+      if (value) variables.set(name, value);
+      yield { image: value, platforms: [] };
+    }
+    for (const [, options = '', image = ''] of line.matchAll(REFERENCE))
+      yield { image: expand(image), platforms: expand(options).match(/(?<=--platform=)\S+/g) ?? [] };
+  }
 }
 
 /**
@@ -39,19 +82,23 @@ export async function ownBaseImages(build: Readonly<Record<string, unknown>>): P
  * @throws CliError `BUILD_FAILED`, `IMAGE_ABSENT`
  */
 export async function requireBaseImages(
-  bases: readonly string[],
-  { service, section }: { readonly service: string; readonly section: Readonly<Record<string, unknown>> },
+  { service, section, architecture }: { service: string; section: Section; architecture: string },
   builder: Engine,
   host: ImageHost,
 ): Promise<void> {
-  for (const base of bases) {
+  for (const { image: base, platforms } of await ownReferences(section)) {
     const rejection = (advice: string) =>
       new CliError('BUILD_FAILED', `the build of ${service} would pull ${base} from Docker Hub`, {
         advice: ['Rollcall does not publish its images there.', advice],
       });
     if (section['pull']) throw rejection('Remove `pull` from the `build` section.');
     if (ownName(base) !== undefined) await ownImage(builder, base, host);
-    else if (base.includes('$') || (await builder.imageId(base)) === undefined)
+    else if (/\$|[/:]$/.test(base) || (await builder.imageId(base)) === undefined)
       throw rejection('Write the name without a tag, a digest or a variable.');
+    const present = (await builder.imageContent(base))?.architecture;
+    const other = [architecture, ...platforms.map(parseArchitecture)].find(
+      (each) => each && each !== present,
+    );
+    if (other) throw rejection(`${builder.host} has it for ${present}, not ${other}. Remove that platform.`);
   }
 }

@@ -46,9 +46,10 @@ export interface BuiltImage extends LocalImage {
 export async function buildImage(build: Build, site: BuildSite, host: ImageHost): Promise<BuiltImage> {
   const { local, engine } = site;
   const bases = await ownBaseImages(build.section);
+  const compose = bases.length > 0 ? site.compose.withEngineBuilder() : site.compose;
   const buildOn = async (builder: Engine) => {
-    await requireBaseImages(bases, build, builder, host);
-    return await runBuild(builder, build, site, host);
+    await requireBaseImages(build, builder, host);
+    return await runBuild(builder, build, { ...site, compose }, host);
   };
   if (!local) return await buildOn(engine);
   if ((await local.architecture()) === build.architecture) return await buildOn(local);

@@ -40,7 +40,7 @@ async function prepare(
   const [local, server] = [fakeEngine('local', onLocal, wasPulled), fakeEngine('server', onServer)];
   local.architecture = async () => localArchitecture;
   const build = vi.fn(async () => void Object.assign(onLocal, { [IMAGE]: 'new' }));
-  const compose = { build } as unknown as Compose;
+  const compose: Compose = { build, withEngineBuilder: () => compose } as unknown as Compose;
   const source = {
     service: 'web',
     image: IMAGE,
@@ -104,6 +104,9 @@ it.each([
   { dockerfile_inline: 'FROM rollcall/webapp:1.0' },
   { dockerfile_inline: 'FROM docker.io/rollcall/webapp@sha256:1' },
   { dockerfile_inline: 'FROM rollcall/$NAME' },
+  { dockerfile_inline: 'FROM rollcall-release/shop:1' },
+  { dockerfile_inline: 'FROM --platform=linux/arm64 rollcall/debian:trixie' },
+  { dockerfile_inline: 'FROM rollcall/debian:trixie', platforms: ['linux/amd64', 'linux/arm64'] },
 ])("rejects a build that would pull one of Rollcall's images: %j", async (build) => {
   await expect(prepare({ build })).rejects.toThrow('from Docker Hub');
 });

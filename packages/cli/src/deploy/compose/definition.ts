@@ -13,6 +13,10 @@ const fileReferences = v.nullish(v.array(v.object({ source: v.string() })));
 const fileDefinitions = v.nullish(v.record(v.string(), v.object({ file: text })));
 
 const serviceDefinition = v.object({
+  image: text,
+  build: v.nullish(v.record(v.string(), v.unknown())),
+  platform: text,
+  pull_policy: text,
   container_name: text,
   hostname: text,
   network_mode: text,

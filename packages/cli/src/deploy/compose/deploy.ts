@@ -19,6 +19,7 @@ import { inherited, planBatches, type Rollout, withInheritedVolumes } from './ba
 import { dependenciesOf, needsComposeToStart, type ProjectDefinition, parseProject } from './definition.ts';
 import { satisfy } from './dependencies.ts';
 import { driftWarnings } from './drift.ts';
+import { requireLocalImages } from './local-images.ts';
 import { planService, type ServicePlan } from './plan.ts';
 import { Compose } from './program.ts';
 import { chooseServices, runningNodes, withSharedBalancers } from './services.ts';
@@ -54,9 +55,9 @@ export interface ComposeDeploy {
  *   after they were removed again
  */
 export async function deployComposed(options: ComposeDeploy, host: ComposeHost): Promise<string> {
-  const compose = await Compose.find(options.files, host.signal);
+  const program = await Compose.find(options.files, host.signal);
   const config = ['config', '--format', 'json', ...options.services];
-  const definition = parseProject(await compose.run(config, options.project));
+  const definition = parseProject(await program.run(config, options.project));
   const name = options.project ?? definition.name;
   const engine = await host.connect();
   host.useComposeProject(name);
@@ -65,6 +66,7 @@ export async function deployComposed(options: ComposeDeploy, host: ComposeHost):
   const read = async () => withSharedBalancers(await readProject());
   const found = await untilReported(read, host.signal);
   const services = chooseServices(options.services, definition, found);
+  const compose = await requireLocalImages(definition, program, engine, host);
   const context: DeployContext = {
     ...(await createContext(found, host, options.limits)),
     read,

@@ -36,6 +36,7 @@ export class Compose {
   readonly #files: readonly string[];
   readonly #signal: AbortSignal;
   readonly #directory: string | undefined;
+  #variables: Readonly<Record<string, string>> = {};
 
   /**
    * @param files compose files; without any, Compose looks for one itself
@@ -65,6 +66,14 @@ export class Compose {
     this.#program = program;
     this.#files = files;
     this.#signal = signal;
+  }
+
+  /** Ignores the selected builder. Only an engine's own builder sees its images; any other would pull them. */
+  withEngineBuilder(): Compose {
+    const compose = new Compose(this.#program, this.#files, this.#signal, this.#directory);
+    // DOCKER_HOST selects the context `default`, whose builder has the same name.
+    compose.#variables = { BUILDX_BUILDER: 'default' };
+    return compose;
   }
 
   /**
@@ -118,6 +127,7 @@ export class Compose {
   ): Promise<void> {
     const env = {
       ...process.env,
+      ...this.#variables,
       ...engine,
       DOCKER_DEFAULT_PLATFORM: platform,
       BUILDKIT_PROGRESS: 'plain',
@@ -158,7 +168,7 @@ export class Compose {
     const options = {
       signal: this.#signal,
       cwd: this.#directory,
-      env: { ...process.env, ...engine },
+      env: { ...process.env, ...this.#variables, ...engine },
       maxBuffer: MAX_OUTPUT,
     };
     try {

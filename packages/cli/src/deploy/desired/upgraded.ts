@@ -3,7 +3,7 @@ import type { Engine } from '../../engine/engine.ts';
 import { type ImageHost, obtainImage } from '../../images/obtain.ts';
 import { ownName, TITLE } from '../../images/own-images.ts';
 import { requireNodeImage } from '../../images/require-image.ts';
-import { MADE_FROM, nodeImage, RUNTIME_IMAGE } from '../../images/wrap/node-image.ts';
+import { MADE_FROM, mayHaveForeignRuntime, nodeImage, RUNTIME_IMAGE } from '../../images/wrap/node-image.ts';
 import { type DesiredContainer, type FoundContainer, isLive } from '../../model/container.ts';
 import { regularBalancers, serviceNames } from '../../model/nodes.ts';
 import type { Pacing } from '../reconcile/batches.ts';
@@ -23,9 +23,12 @@ export async function upgradedCluster(
   host: ImageHost,
 ): Promise<DesiredCluster> {
   for (const image of await usedOwnImages(containers, engine)) await obtainImage(engine, image, host);
-  const services = serviceNames(containers).map(async (service): Promise<DesiredNodes> => {
+  const services = serviceNames(containers).map(async (service): Promise<DesiredNodes[]> => {
     const desired = desiredNodes(service, {}, containers);
-    return { ...desired, imageId: await nodeImage(engine, desired.spec, host), replace: true, ...rollout };
+    const imageId = await nodeImage(engine, desired.spec, host);
+    // It could not be wrapped again, so the service stays as it is.
+    if (await mayHaveForeignRuntime(engine, imageId)) return [];
+    return [{ ...desired, imageId, replace: true, ...rollout }];
   });
   const found = regularBalancers(containers);
   const specs = withConnectivity(
@@ -38,7 +41,7 @@ export async function upgradedCluster(
   const sidecars = containers.filter((each) => each.spec?.app && isLive(each));
   return {
     ...(areKnown && { balancers: await unchanged(balancers, engine, host) }),
-    services: await Promise.all(services),
+    services: (await Promise.all(services)).flat(),
     sidecars: await unchanged(sidecars, engine, host),
   };
 }

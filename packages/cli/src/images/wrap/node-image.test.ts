@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import type { Engine } from '../../engine/engine.ts';
 import type { Recipe } from '../../engine/wrap-recipe.ts';
 import type { ImageConfig } from '../../model/image-config.ts';
@@ -164,6 +164,35 @@ it('replaces an image that version 0.1.0 wrapped', async () => {
   put('shop:node', { config: { Labels: { 'rollcall.wrapped': label } }, history: steps.toReversed() });
   await nodeImage(engine, { image: 'shop', env: {} }, host);
   expect(built).toEqual(['shop:node']);
+});
+
+/** The same runtime and inputs, but the label of a version that let the builder contact Docker Hub. */
+async function engineWithEarlierWrap() {
+  const fake = engineWith({ shop });
+  await wrap(fake.engine, 'shop', options);
+  const image = JSON.stringify(await fake.engine.finishedImage('shop:node'));
+  fake.put('shop:node', JSON.parse(image.replace('hasLocalRuntime', 'other')));
+  return fake;
+}
+
+it.each(['shop', 'shop:node'])('does not reuse an earlier wrap for %s', async (image) => {
+  const { engine, built } = await engineWithEarlierWrap();
+  await nodeImage(engine, { image, env: {} }, host);
+  expect(built).toEqual(['shop:node', 'shop:node']);
+});
+
+it('warns about an earlier wrap whose original is gone', async () => {
+  const { engine, put } = await engineWithEarlierWrap();
+  put('shop', { id: 'newer', digest: 'newer' });
+  const progress = { ...recordedProgress(), warn: vi.fn() };
+  const withoutOriginal = {
+    ...engine,
+    imageId: async (name: string) => (name === 'shop' ? undefined : name),
+  };
+  await nodeImage(withoutOriginal, { image: 'shop:node', env: {} }, { progress });
+  expect(progress.warn).toHaveBeenCalledWith(
+    expect.stringContaining('may contain a runtime from Docker Hub'),
+  );
 });
 
 it.each(['shop', 'rollcall/runtime'])('warns when %s is built for another architecture', async (name) => {

@@ -52,7 +52,16 @@ export async function nodeImage(
   host: ImageHost,
 ): Promise<string> {
   const id = await requireImage(engine, image, host);
-  if (await engine.hasRuntime(image)) return (await rewrapIfStale(engine, image, host)) ?? id;
+  if (await engine.hasRuntime(image)) {
+    const current = (await rewrapIfStale(engine, image, host)) ?? id;
+    if (await mayHaveForeignRuntime(engine, current)) {
+      host.progress.warn(
+        `${image} may contain a runtime from Docker Hub, because a version before 0.2.0 wrapped it. ` +
+          'Deploy the original image, or wrap that again.',
+      );
+    }
+    return current;
+  }
   const wrapped = await wrap(engine, image, {
     commandFor: (port) => `rollcall up${serviceFlag(service)} --image ${image} -e ${PORT}=${port}`,
     port: configuredPort(env),
@@ -61,6 +70,12 @@ export async function nodeImage(
   });
   if (!wrapped.isReused) host.progress.print(`  added the Rollcall runtime to ${image} as ${wrapped.tag}\n`);
   return wrapped.id;
+}
+
+/** Whether an image, or one that it is built on, was wrapped without `WrapLabel.hasLocalRuntime`. */
+export async function mayHaveForeignRuntime(engine: Engine, image: string): Promise<boolean> {
+  const labels = (await engine.finishedImage(image))?.config.Labels;
+  return labels?.[MADE_FROM] !== undefined && !parseWrapLabel(labels)?.hasLocalRuntime;
 }
 
 /**
@@ -106,7 +121,7 @@ async function wrapNow(engine: Engine, name: string, options: WrapOptions): Prom
   const id = await engine.buildImage(
     tag,
     recipe,
-    wrapLabels({ ...label, source: name, content: content.digest }),
+    wrapLabels({ ...label, source: name, content: content.digest, hasLocalRuntime: true }),
   );
   return { id, tag, isReused: false };
 }
@@ -120,20 +135,21 @@ async function requireContent(engine: Engine, name: string): Promise<ImageConten
 /** The ID of an image with the same inputs. Its tag may have moved to one that was wrapped with another port. */
 async function findWrapped(engine: Engine, wanted: WrapLabel): Promise<string | undefined> {
   for (const { id, labels } of await engine.images()) {
-    const { inputs, tag, isAutomatic } = parseWrapLabel(labels) ?? {};
+    const { inputs, tag, isAutomatic, hasLocalRuntime } = parseWrapLabel(labels) ?? {};
     const isSame = inputs === wanted.inputs && tag === wanted.tag && isAutomatic === wanted.isAutomatic;
-    if (isSame && (await isWrapped(engine, id, labels))) return id;
+    if (isSame && hasLocalRuntime && (await isWrapped(engine, id, labels))) return id;
   }
   return undefined;
 }
 
-/** Wraps an image again if the runtime has changed. Returns undefined if that is unnecessary or impossible. */
+/** Wraps an image again if its runtime may be another. Returns undefined if that is unnecessary or impossible. */
 async function rewrapIfStale(engine: Engine, name: string, host: ImageHost): Promise<string | undefined> {
   const made = await engine.finishedImage(name);
   const label = parseWrapLabel(made?.config.Labels);
   if (!made || label?.tag !== name) return undefined;
   const currentRuntime = await engine.imageId(RUNTIME_IMAGE);
-  if (currentRuntime === undefined || currentRuntime === label.runtimeId) return undefined;
+  if (currentRuntime === undefined || (currentRuntime === label.runtimeId && label.hasLocalRuntime))
+    return undefined;
   // After a fully cached rebuild, the original has the same name and content, but another ID.
   const { source = label.finishedId } = label;
   const original = (await engine.imageContent(source))?.digest === label.content ? source : label.finishedId;
