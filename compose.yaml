@@ -18,10 +18,12 @@ x-node: &node
     default:
       aliases: [rollcall]
 
+# Rollcall does not publish its images on Docker Hub, so they must not be pulled. See docs/guides/images.md.
 services:
   haproxy:
     <<: *node
     image: rollcall/haproxy:${IMAGE_TAG:-latest}
+    pull_policy: never
     ports:
       - ${PUBLISH_HTTP:-8080}:80
       - ${PUBLISH_STATS:-127.0.0.1:1936}:1936
@@ -29,3 +31,4 @@ services:
   webapp:
     <<: *node
     image: ${WEBAPP_IMAGE:-rollcall/webapp:${IMAGE_TAG:-latest}}
+    pull_policy: ${WEBAPP_PULL_POLICY:-never}

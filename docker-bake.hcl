@@ -2,8 +2,8 @@
 # `node tools/image-builder/dist/main.js bake`.
 
 variable "REGISTRY" {
-  # Include the trailing slash, as in "registry.example.com/".
-  default = ""
+  # Include the trailing slash, as in "registry.example.com/". The default fails rather than push to Docker Hub.
+  default = "127.0.0.1:1/"
 }
 
 variable "SOURCE_DATE_EPOCH" {

@@ -23,10 +23,12 @@ x-node: &node
     default:
       aliases: [rollcall]
 
+# A task pulls its image first, and Rollcall does not publish on Docker Hub. No registry listens at 127.0.0.1:1, so each
+# host uses the image that you have tagged with that name.
 services:
   haproxy:
     <<: *node
-    image: ${HAPROXY_IMAGE:-rollcall/haproxy:latest}
+    image: ${HAPROXY_IMAGE:-127.0.0.1:1/rollcall/haproxy:latest}
     ports:
       # Use host mode, because Swarm's routing mesh would hide the clients' addresses.
       - target: 80
@@ -46,7 +48,7 @@ services:
 
   webapp:
     <<: *node
-    image: ${WEBAPP_IMAGE:-rollcall/webapp:latest}
+    image: ${WEBAPP_IMAGE:-127.0.0.1:1/rollcall/webapp:latest}
     deploy:
       replicas: 2
       endpoint_mode: dnsrr

@@ -17,6 +17,8 @@ jobs:
     steps:
       - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
       - run: test "v$(jq --raw-output .version package.json)" = "$GITHUB_REF_NAME"
+      # Without it, `docker login` would send the password to Docker Hub.
+      - run: test "${IMAGE_REGISTRY:?is not set}"
 
   test:
     needs: version

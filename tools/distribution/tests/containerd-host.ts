@@ -4,6 +4,7 @@ import { promisify } from 'node:util';
 import type { Docker } from '@rollcall/docker';
 import type { Stage } from '@rollcall/testkit';
 import { dockerTool } from './docker-tool.ts';
+import type { HubMirror } from './hub-mirror.ts';
 import { NestedEngine } from './nested-engine.ts';
 import { newestEngineOptions } from './newest-engine.ts';
 import { workspace } from './packed.ts';
@@ -23,9 +24,13 @@ export class ContainerdHost {
   readonly #compose: string;
 
   /** @param images are copied from the tests' engine */
-  static async start(stage: Stage, images: readonly string[]): Promise<ContainerdHost> {
+  static async start(stage: Stage, images: readonly string[], hub: HubMirror): Promise<ContainerdHost> {
     const [options, compose] = await Promise.all([newestEngineOptions(stage), dockerTool('docker-compose')]);
-    const engine = await NestedEngine.start(stage, { ...options, ports: [WEB_PORT] });
+    const engine = await NestedEngine.start(stage, {
+      ...options,
+      ...hub.configure(options),
+      ports: [WEB_PORT],
+    });
     await engine.load(await stage.docker.getImages({ names: images }));
     return new ContainerdHost(engine, compose);
   }
@@ -66,6 +71,11 @@ export class ContainerdHost {
   /** As `rollcall`, for Docker Compose. */
   async compose(...args: string[]): Promise<string> {
     return await this.#run(this.#compose, args);
+  }
+
+  /** As `rollcall`, for buildx. */
+  async buildx(...args: string[]): Promise<string> {
+    return await this.#run(await dockerTool('docker-buildx'), args);
   }
 
   /** For DOCKER_HOST on this machine. */

@@ -1,14 +1,17 @@
 /** The life of a cluster on Debian's newest Docker with the containerd image store. Each test continues the last. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { buildImage } from '@rollcall/engine';
 import { AMPLE_TIME, request, Stage, until } from '@rollcall/testkit';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { callApi } from '../../../packages/cli/src/engine/call-api.ts';
 import { connect, connectTo } from '../../../packages/cli/src/engine/connect.ts';
 import { shipImage } from '../../../packages/cli/src/images/ship/ship.ts';
 import { recordedProgress } from '../../../packages/cli/src/model/test-progress.ts';
 import { VERSION } from '../../../packages/cli/src/model/version.ts';
 import { ContainerdHost } from './containerd-host.ts';
+import { HubMirror } from './hub-mirror.ts';
+import { workspace } from './packed.ts';
 
 const OWN_IMAGES = ['haproxy', 'webapp', 'sidecar', 'runtime'].map((name) => `rollcall/${name}`);
 const PATIENCE = ['--ready-limit', '600'];
@@ -28,12 +31,26 @@ const balancer = (line: string) => `FROM rollcall/haproxy\n${line}\n`;
 /** An image without port holders gets no stand-in, so it only fails once the old balancer is gone. */
 const BROKEN = 'ENV ROLLCALL_DRAIN_SECONDS=never\nLABEL rollcall.port-holders=absent';
 
+/** What someone else has published under Rollcall's names. It has the directories that a wrap copies. */
+const MARKED = 'FROM scratch\nCOPY Dockerfile /opt/marked\nWORKDIR /run\nWORKDIR /var/log\nCMD ["marked"]\n';
+
 let stage: Stage;
+let hub: HubMirror;
 let host: ContainerdHost;
 beforeAll(async () => {
   stage = await Stage.open('containerd');
-  host = await ContainerdHost.start(stage, OWN_IMAGES);
+  hub = await HubMirror.start(stage);
+  host = await ContainerdHost.start(stage, OWN_IMAGES, hub);
+  await host.build('marked', MARKED);
+  for (const name of [...OWN_IMAGES, 'rollcall/webapp:other', 'rollcall/haproxy:other']) {
+    await host.docker('tag', 'marked', `${hub.address}/${name}`);
+    await host.docker('push', `${hub.address}/${name}`);
+    await host.docker('rmi', `${hub.address}/${name}`);
+  }
+  await host.docker('rmi', 'marked');
+  await hub.takeRequests();
 });
+afterEach(async () => expect(await hub.takeRequests(), 'requests to Docker Hub').toEqual([]));
 afterAll(() => stage?.close());
 
 const lines = async (...args: string[]) => (await host.docker(...args)).split('\n').filter(Boolean).sort();
@@ -48,6 +65,17 @@ async function responses(): Promise<string[]> {
   return [...new Set(all.map((response) => response.text()))];
 }
 
+function setVariable(name: string, value: string): void {
+  vi.stubEnv(name, value);
+  onTestFinished(() => void vi.unstubAllEnvs());
+}
+
+/** As in GitHub Actions. Its first use would request BuildKit's image from the mirror. */
+async function selectContainerBuilder(): Promise<void> {
+  setVariable('BUILDX_CONFIG', await stage.directory());
+  await host.buildx('create', '--use', '--driver', 'docker-container');
+}
+
 /** Leaves a container as version 0.1.0 does, which kept no image: a build takes the last tag, and deletes the image. */
 async function loseImageOf(container: string): Promise<void> {
   const id = await host.docker('inspect', '--format', '{{.Image}}', container);
@@ -56,6 +84,50 @@ async function loseImageOf(container: string): Promise<void> {
   await host.docker('rmi', kept);
   await expect(idOf(id)).rejects.toThrow('No such image');
 }
+
+describe("Docker Hub's images with Rollcall's names", () => {
+  const filesIn = (image: string) => host.docker('run', '--rm', '--entrypoint', BUSYBOX, image, 'ls', '/opt');
+  const build = (content: string) => {
+    const context = new Map([['Dockerfile', { content }]]);
+    const request = { context, dockerfile: 'Dockerfile', tags: ['child'] as const, labels: {}, onLine() {} };
+    return buildImage({ docker: host.client, host: host.address }, request);
+  };
+
+  it('are served and recorded when Docker requests them', async () => {
+    await host.docker('pull', 'rollcall/webapp:other');
+    await host.docker('rmi', 'rollcall/webapp:other');
+    expect(await hub.takeRequests()).toEqual(['rollcall/webapp']);
+  });
+
+  it("are not the parents of Rollcall's own builds, even if one is missing", async () => {
+    const before = await imageNames();
+    await build(`FROM rollcall/webapp\nCOPY --from=rollcall/runtime ${BUSYBOX} /copy\n`);
+    expect(await filesIn('child')).not.toContain('marked');
+    await host.docker('rmi', 'child');
+    await expect(build('FROM rollcall/runtime\nFROM rollcall/webapp:other')).rejects.toThrow('No such image');
+    expect(await imageNames()).toEqual(before);
+  });
+
+  it('are not pulled by the supplied compose.yaml', async () => {
+    setVariable('IMAGE_TAG', 'other');
+    const file = ['--file', join(workspace, 'compose.yaml')];
+    onTestFinished(async () => void (await host.compose(...file, 'down')));
+    await expect(host.compose(...file, 'create')).rejects.toThrow('No such image');
+  });
+
+  it("are not the parents of an app's build with a docker-container builder", async () => {
+    await selectContainerBuilder();
+    const file = join(await stage.directory(), 'compose.yaml');
+    const web = {
+      build: { dockerfile_inline: 'FROM rollcall/webapp\nENV A=1' },
+      'x-rollcall': { route: '/' },
+    };
+    await writeFile(file, JSON.stringify({ name: 'built', services: { web } }));
+    await host.rollcall('deploy', '--file', file, '--dry-run');
+    expect(await filesIn('built-web')).not.toContain('marked');
+    await host.docker('rmi', 'built-web');
+  });
+});
 
 describe('a cluster', () => {
   it('starts from an image that is wrapped for it', async () => {
@@ -217,6 +289,26 @@ describe('a project of Compose', () => {
   it('deploys what `docker compose build` made', async () => {
     expect(await deploy()).toContain('web: 1 node, replaced');
     expect(await host.compose(...file(), 'exec', '-T', 'web', 'printenv', 'VERSION')).toBe('2');
+  });
+
+  async function deployWith(services: object): Promise<string> {
+    const override = join(directory, 'override.yaml');
+    await writeFile(override, JSON.stringify({ services }));
+    return await host.rollcall('deploy', '--compose', ...file(), '--file', override, ...QUICKLY);
+  }
+
+  it.each([
+    { haproxy: { image: 'rollcall/haproxy:other' } },
+    { haproxy: { pull_policy: 'always' } },
+    { web: { image: 'rollcall/webapp:other' } },
+    { web: { pull_policy: 'build', build: { pull: true } } },
+  ])('does not let Compose contact Docker Hub for %j', async (services) => {
+    await expect(deployWith(services)).rejects.toThrow(/from Docker Hub|never pulled/);
+  });
+
+  it("lets Compose build only with the engine's builder", async () => {
+    await selectContainerBuilder();
+    expect(await deployWith({ web: { pull_policy: 'build' } })).toContain('web: 1 node');
   });
 });
 

@@ -151,7 +151,7 @@ test('TypeScript finds the types when it resolves modules as bundlers do', async
 
 test('nodes of the new type join a cluster and answer through its balancer', async () => {
   for (const command of commandsBelow(page, 'Run')) {
-    await consumer.type(command, command.line.startsWith('npx rollcall up') ? ' --ready-limit 600' : '');
+    await consumer.type(command, command.line.includes('rollcall up') ? ' --ready-limit 600' : '');
   }
 });
 

@@ -81,19 +81,7 @@ export class Swarm {
     };
     await this.manager.engine.container.writeFiles(texts);
     const files = Object.keys(texts).flatMap((path) => ['--compose-file', path]);
-    const images = ['HAPROXY', 'WEBAPP'].map(
-      (name) => `${name}_IMAGE=${REGISTRY}/rollcall/${name.toLowerCase()}`,
-    );
-    await this.manager.engine.run(
-      'env',
-      ...images,
-      'docker',
-      'stack',
-      'deploy',
-      '--detach',
-      ...files,
-      'rollcall',
-    );
+    await this.manager.docker('stack', 'deploy', '--detach', ...files, 'rollcall');
   }
 
   /**

@@ -1,18 +1,8 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { marked } from 'marked';
 import { expect, test } from 'vitest';
-
-const workspace = fileURLToPath(new URL('../../..', import.meta.url));
-
-function* filesBelow(directory: string): Generator<string> {
-  for (const entry of readdirSync(directory, { withFileTypes: true })) {
-    const path = join(directory, entry.name);
-    if (entry.isFile()) yield path;
-    else if (entry.isDirectory() && !/^(\.|node_modules$|dist$)/.test(entry.name)) yield* filesBelow(path);
-  }
-}
+import { filesBelow, workspace } from './test-files.js';
 
 /** A page's relative link targets, and its anchors as GitHub derives them from the headings. */
 function parse(path: string): { links: string[]; anchors: string[] } {

@@ -1,0 +1,7 @@
+name: static-example
+
+services:
+  web:
+    build: .
+    x-rollcall:
+      route: /
