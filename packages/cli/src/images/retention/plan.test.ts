@@ -21,7 +21,7 @@ function wrapped(version: number, { isAutomatic = true, names = [] as string[] }
   const origin = { finishedId: '', runtimeId: '', dockerfile: '', source: '', content: '', inputs: '' };
   return {
     ...image(version, tag, kept(version), ...names),
-    labels: wrapLabels({ ...origin, tag, isAutomatic }),
+    labels: wrapLabels({ hasLocalRuntime: true, ...origin, tag, isAutomatic }),
   };
 }
 
