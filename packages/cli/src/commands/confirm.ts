@@ -39,7 +39,7 @@ export async function confirm(risks: readonly Risk[], guard: Guard, host: Prompt
     throw new CliError('APP_TAKEN', takeover.text, {
       advice: [
         'Nothing was changed. For a separate app, set another `name` in the Compose file.',
-        'If it is the same app, run `git fetch` and try again, or pass --yes.',
+        'If it is the same app, run `git fetch` (with --unshallow in a shallow clone) and try again, or pass --yes.',
       ],
     });
   }

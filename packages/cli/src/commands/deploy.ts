@@ -4,7 +4,7 @@ import { locateCluster } from '../deploy/app/locate.ts';
 import { deployComposed } from '../deploy/compose/deploy.ts';
 import { applyAsRelease } from '../deploy/releases/apply.ts';
 import { History } from '../deploy/releases/history.ts';
-import { dataRisks } from '../deploy/risks/services.ts';
+import { nodeRisks } from '../deploy/risks/services.ts';
 import type { Engine } from '../engine/engine.ts';
 import { nodeImage } from '../images/wrap/node-image.ts';
 import { type FoundContainer, isLive } from '../model/container.ts';
@@ -109,7 +109,7 @@ export const deploy = defineCommand({
       order,
     };
     const state = { cluster: found, history: await History.read(found) };
-    const risks = await dataRisks([{ ...desired, role: 'backend' }], found);
+    const risks = await nodeRisks([desired], found, values);
     await confirmAt(location, risks, { ...state, yes: values.yes }, host);
     const isChanged = await applyAsRelease(
       { services: [desired] },

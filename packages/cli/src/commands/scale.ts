@@ -1,10 +1,14 @@
 import { findTemplate, requireBalancer, requireCluster } from '../cluster/lookup.ts';
+import { locateCluster } from '../deploy/app/locate.ts';
+import { History } from '../deploy/releases/history.ts';
+import { nodeRisks } from '../deploy/risks/services.ts';
 import { counted } from '../model/counted.ts';
 import { MAX_NODES } from '../model/defaults.ts';
 import { currentPrefix } from '../model/nodes.ts';
 import { DEFAULT_SERVICE } from '../model/service-variables.ts';
-import { openCluster } from './open-cluster.ts';
-import { clusterOptions, readyTimeout, serviceName } from './options/common-options.ts';
+import { confirmAt } from './confirm.ts';
+import { openClusterAt } from './open-cluster.ts';
+import { clusterOptions, readyTimeout, serviceName, yes } from './options/common-options.ts';
 import { integer, required } from './options/options.ts';
 import { defineCommand } from './parser/command.ts';
 
@@ -22,6 +26,7 @@ export const scale = defineCommand({
     nodes: required(integer({ description: 'Number of nodes', min: 0, max: MAX_NODES, hint: serviceHint })),
     service: serviceName({ description: 'Service to scale', fallback: DEFAULT_SERVICE }),
     'ready-limit': readyTimeout,
+    yes,
     ...clusterOptions,
   },
   examples: [
@@ -32,12 +37,17 @@ export const scale = defineCommand({
   locks: true,
   async run(values, host) {
     const { nodes: count, service } = values;
-    const orchestrator = await openCluster(values, host);
+    const location = await locateCluster({ cluster: values.cluster, files: values.file }, host);
+    const orchestrator = await openClusterAt(location, host);
     const found = await requireCluster(await orchestrator.read());
     requireBalancer(found);
     const { spec, imageId } = findTemplate(found, service);
     const prefix = currentPrefix(found.containers, service);
     const desired = { service, count, prefix, spec, imageId, replace: false };
+    // New nodes run the template's image, even if its name has moved to another build.
+    const copy = { ...desired, spec: { ...spec, image: imageId } };
+    const [risks, history] = await Promise.all([nodeRisks([copy], found, values), History.read(found)]);
+    await confirmAt(location, risks, { cluster: found, history, yes: values.yes }, host);
     const isChanged = await orchestrator.apply({ services: [desired] }, found, values);
     const verb = isChanged ? 'now has' : 'has';
     host.stdout.write(`${found.name} ${verb} ${counted(count, `${service} node`)}\n`);

@@ -10,7 +10,7 @@ import { withSettings } from '../deploy/desired/service-settings.ts';
 import type { DesiredNodes } from '../deploy/reconcile/plan-nodes.ts';
 import { applyAsRelease } from '../deploy/releases/apply.ts';
 import { History } from '../deploy/releases/history.ts';
-import { dataRisks } from '../deploy/risks/services.ts';
+import { nodeRisks } from '../deploy/risks/services.ts';
 import { isDatabase, readStorage } from '../deploy/volumes/stateful.ts';
 import { nodeImage } from '../images/wrap/node-image.ts';
 import { counted } from '../model/counted.ts';
@@ -156,8 +156,7 @@ export const up = defineCommand({
     await requireFreeRoute(services, found);
     const balancers = await desiredBalancers(values, routed ?? [], found, host);
     const state = { cluster: found, history: await History.read(found) };
-    const targets = services.map((each) => ({ ...each, role: 'backend' as const }));
-    await confirmAt(location, await dataRisks(targets, found), { ...state, yes: values.yes }, host);
+    await confirmAt(location, await nodeRisks(services, found, values), { ...state, yes: values.yes }, host);
 
     const applyOptions = { ...values, secrets: secrets?.texts, waitForAll: true };
     const isChanged = await applyAsRelease(

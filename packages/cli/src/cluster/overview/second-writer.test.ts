@@ -10,6 +10,18 @@ const overlapping = { spec: { extras: { updateOrder: 'start-first' } } };
 
 it.each([
   ['a running predecessor', [db, writer('db2', { role: 'plain' })], [], ['db2']],
+  [
+    'a copied service',
+    [db, writer('test1', { role: 'plain', service: 'test', slot: 'other' })],
+    [],
+    ['test1'],
+  ],
+  [
+    'another program',
+    [db, writer('php1', { role: 'plain', service: 'php', slot: 'other', imageId: 'php' })],
+    [],
+    [],
+  ],
   ['a stopped predecessor', [writer('s1', { state: 'exited' }), writer('s2')], [], []],
   ['nodes that may overlap', [writer('s1', overlapping), writer('s2', overlapping)], [], []],
   ['replicas during a deploy', [writer('s1'), writer('s2', { slot: 'second' }), writer('s3')], [], []],

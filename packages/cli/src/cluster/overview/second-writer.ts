@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { type FoundContainer, isLive } from '../../model/container.ts';
 import { CLUSTER_LABEL } from '../../model/labels.ts';
 import type { Mount } from '../../model/mounts.ts';
@@ -8,7 +9,7 @@ import type { Overview } from './overview.ts';
 
 type Snapshot = Pick<Cluster, 'name' | 'containers' | 'all'>;
 
-/** Reports each container that shares its data with a running predecessor, or with a copy outside the cluster. */
+/** Reports each container that shares its data with a running predecessor or copy. */
 export function secondWriterProblems(cluster: Snapshot): Overview['problems'] {
   const writers = allContainers(cluster).filter(
     (each) => isLive(each) && each.role !== 'balancer' && each.mounts.some(({ isWritable }) => isWritable),
@@ -16,19 +17,30 @@ export function secondWriterProblems(cluster: Snapshot): Overview['problems'] {
   return writers.flatMap((container) => {
     if (container.spec?.extras?.updateOrder === 'start-first') return [];
     const peers = writers.filter(({ service }) => service === container.service);
-    const predecessors = peers.filter((each) => each.slot === container.slot && isBefore(each, container));
+    const earlier = writers.filter((each) => isSameProgram(each, container) && isBefore(each, container));
     return exclusiveMounts(container, peers).flatMap((mount) => {
       const copies = container.role === 'plain' ? foreignCopies(mount, cluster) : [];
-      const [other] = [...predecessors, ...copies].filter(({ mounts }) =>
+      const [other] = [...earlier, ...copies].filter(({ mounts }) =>
         mounts.some(({ source, isWritable }) => isWritable && source === mount.source),
       );
       if (!other) return [];
       const problem =
         `it and the container ${other.name} both write to ${mount.source}, which corrupts a database; ` +
-        `stop that one with \`docker stop ${other.name}\`, run \`rollcall deploy\`, and check your data`;
+        `stop that one with \`docker stop ${other.name}\`, check your data and the Compose file, and run \`rollcall deploy\``;
       return [{ node: container.node, problem }];
     });
   });
+}
+
+/** Plain containers with different images or commands, such as nginx and PHP, share a volume on purpose. */
+function isSameProgram(one: FoundContainer, other: FoundContainer): boolean {
+  const program = ({ role, imageId, spec }: FoundContainer) => [
+    role,
+    imageId,
+    spec?.entrypoint,
+    spec?.command,
+  ];
+  return one.slot === other.slot || (one.role === 'plain' && isDeepStrictEqual(program(one), program(other)));
 }
 
 /** The engine reports creation times in whole seconds. */

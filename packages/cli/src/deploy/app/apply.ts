@@ -2,6 +2,7 @@
 
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { ImageHost } from '../../images/obtain.ts';
+import { writtenSources } from '../../model/mounts.ts';
 import type { Change } from '../converge/changes.ts';
 import type { ConvergeOptions } from '../converge/converge.ts';
 import { containersOf, serviceContainers } from '../converge/target.ts';
@@ -60,7 +61,16 @@ function nextRecord({ app, checkout }: LoadedApp, stored: AppRecord): AppRecord 
   // A shallow clone does not know the roots.
   const isKnown = checkout?.isShallow && checkout.repository.location === stored.repository?.location;
   const repository = checkout && !isKnown ? checkout.repository : stored.repository;
-  return { isProtected: app.cluster.protect ?? stored.isProtected, ...(repository && { repository }) };
+  const left = (stored.left ?? []).filter(({ service, source }) =>
+    app.services.every(
+      (each) => each.service !== service && !writtenSources(each.spec.volumes).includes(source),
+    ),
+  );
+  return {
+    isProtected: app.cluster.protect ?? stored.isProtected,
+    ...(repository && { repository }),
+    ...(left.length > 0 && { left }),
+  };
 }
 
 /** A deploy that failed or was interrupted may have left containers that are up to date, but were never ready. */

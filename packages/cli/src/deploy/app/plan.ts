@@ -10,7 +10,7 @@ import { newestNode } from '../../model/nodes.ts';
 import { whyPinned } from '../../model/swarm.ts';
 import { type Change, planChanges } from '../converge/changes.ts';
 import { runningImageId } from '../converge/running-image.ts';
-import { routeHolders } from '../converge/succession.ts';
+import { rejectHandovers, routeHolders } from '../converge/succession.ts';
 import {
   containersOf,
   isSameService,
@@ -103,6 +103,7 @@ export async function planApp(
     },
   );
   const targets = (await Promise.all(resolving)).flat();
+  rejectHandovers(targets, containers);
   const unlisted = serviceKeys(containers).filter((key) => !targets.some((each) => isSameService(each, key)));
   const obsolete = unlisted.filter(
     (key) => specs.has(key.service) || containersOf(key, containers).some(({ spec }) => spec?.isFromFile),

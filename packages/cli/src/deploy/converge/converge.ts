@@ -17,7 +17,7 @@ import type { DesiredNodes } from '../reconcile/plan-nodes.ts';
 import { keptVolumesText, unusedVolumes } from '../volumes/unused.ts';
 import type { Change } from './changes.ts';
 import { planStages } from './stages.ts';
-import { blocks, rejectHandovers, routeHolders } from './succession.ts';
+import { blocks, routeHolders } from './succession.ts';
 import { containersOf, isSameService, type ServiceTarget, serviceContainers } from './target.ts';
 
 export interface Convergence {
@@ -41,7 +41,7 @@ type Resolved = ServiceTarget & { readonly imageId: string };
 /**
  * A failed step rolls itself back. The steps before it stay.
  *
- * @throws CliError `JOB_FAILED`, `VOLUME_IN_USE`, and as `Orchestrator.apply`
+ * @throws CliError `JOB_FAILED`, and as `Orchestrator.apply`
  */
 export async function converge(
   { targets: given, changes, balancers, secrets, runsHooks }: Convergence,
@@ -50,7 +50,6 @@ export async function converge(
   host: ImageHost,
 ): Promise<void> {
   const cluster = await orchestrator.read();
-  rejectHandovers(given, serviceContainers(cluster));
   await orchestrator.finishJobs(cluster);
   const targets = await withImageIds(given, cluster, host);
   const changedNodes = targets.filter(

@@ -89,13 +89,13 @@ async function rollBack(
     // After an interrupted update, the oldest is the one that last worked.
     const [oldest] = old.toSorted((a, b) => a.createdAt.getTime() - b.createdAt.getTime());
     const now = await containersNow(service, context);
-    for (const each of now.filter(({ id }) => id === failed.id)) await remove(each, 'rollback', context);
-    for (const each of now.filter(({ id }) => id !== failed.id && id !== oldest?.id))
-      await retire(each, context);
-    for (const each of now.filter(({ id }) => id === oldest?.id)) {
-      await start(each, context);
-      await untilPlainReady(each, mustBeHealthy, context);
-    }
+    const previous = now.filter(({ id }) => id === oldest?.id);
+    for (const each of now) if (!previous.includes(each)) await retire(each, context);
+    for (const each of previous) await start(each, context);
+    // Until here, the failed container shows the next command that the previous one may be retired.
+    await context.engine.remove(failed.id);
+    context.progress.done(failed.node, 'removed (rollback)');
+    for (const each of previous) await untilPlainReady(each, mustBeHealthy, context);
   } catch (second) {
     if (!(second instanceof CliError)) throw second;
     advice = `The rollback failed: ${second.message}. See \`rollcall ps\`.`;

@@ -22,7 +22,7 @@ const appRecord = v.object({
   isProtected: v.boolean(),
   /** The repository that the app belongs to. */
   repository: v.optional(repository),
-  /** The volumes that `rollcall down` has kept, until the next deploy. */
+  /** The volumes that `rollcall down` has kept, until their services are deployed again. */
   left: v.optional(serviceData),
 });
 

@@ -1,4 +1,5 @@
 /** Plans the return of a cluster to a release. */
+
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { FoundContainer } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
@@ -7,6 +8,7 @@ import { releaseName } from '../../model/release-name.ts';
 import { countOf, planChanges } from '../converge/changes.ts';
 import type { Convergence } from '../converge/converge.ts';
 import { runningImageId, runsSource } from '../converge/running-image.ts';
+import { rejectHandovers } from '../converge/succession.ts';
 import {
   containersOf,
   isSameService,
@@ -26,7 +28,7 @@ export interface Restoration extends Convergence {
  * removed or given another image: an older database may not be able to read what a newer one has written.
  *
  * @param counts the containers that determine the number of nodes
- * @throws CliError `IMAGE_ABSENT`
+ * @throws CliError `IMAGE_ABSENT`, `VOLUME_IN_USE`
  */
 export async function planRestoration(
   release: Release,
@@ -34,8 +36,10 @@ export async function planRestoration(
   counts: readonly FoundContainer[] = serviceContainers(cluster),
 ): Promise<Restoration> {
   const containers = releasedContainers(serviceContainers(cluster));
+  // A successor that never started has written nothing.
   const stateful = containers.filter(
-    ({ role, mounts }) => role === 'plain' && mounts.some(({ isWritable }) => isWritable),
+    ({ role, state, mounts }) =>
+      role === 'plain' && state !== 'created' && mounts.some(({ isWritable }) => isWritable),
   );
   const kept = new Set(stateful);
   const targets: ServiceTarget[] = [];
@@ -52,6 +56,7 @@ export async function planRestoration(
     const count = existing.length > 0 ? countOf(existing) : released.count;
     targets.push({ ...(await withImage(released, release, containers, cluster)), count, dependsOn: [] });
   }
+  rejectHandovers(targets, containers);
   const staying = serviceKeys([...kept]);
   const obsolete = serviceKeys(containers).filter(
     (key) => ![...targets, ...staying].some((each) => isSameService(each, key)),

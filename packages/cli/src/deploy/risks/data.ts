@@ -82,25 +82,36 @@ export function mountName(mount: Mount): string {
   return `the ${isAnonymous(mount) ? 'anonymous ' : ''}volume ${mount.source}`;
 }
 
+/** A service that may be a database. */
+export interface Writer extends Pick<DataChange, 'service' | 'before' | 'after'> {
+  readonly image: string;
+  readonly count: number;
+  readonly countBefore: number;
+}
+
 /**
- * Describes the plain containers that start to write to one volume at the same path, as after a database's definition
- * was copied.
+ * Describes each volume that gains a second writer from the same image, as after a database was scaled or its definition
+ * was copied. Different programs share a volume on purpose.
  */
-export function sharedData(plain: readonly Pick<DataChange, 'service' | 'before' | 'after'>[]): string[] {
-  const writers = new Map<string, { source: string; services: string[]; isNew: boolean }>();
-  for (const { service, before, after } of plain) {
-    for (const { source, path, isWritable } of after) {
-      // A host path that is mounted at the same path, such as a socket, is the host's and not the service's.
-      if (source === undefined || !isWritable || source === path) continue;
-      const { services = [], isNew = false } = writers.get(`${source}:${path}`) ?? {};
-      const joins = !before.some((old) => old.source === source);
-      writers.set(`${source}:${path}`, { source, services: [...services, service], isNew: isNew || joins });
+export function sharedData(writers: readonly Writer[]): string[] {
+  const volumes = new Map<string, { source: string; users: Writer[] }>();
+  for (const writer of writers) {
+    for (const { source, path, isWritable } of writer.after) {
+      if (source === undefined || !isWritable) continue;
+      const key = `${source} ${path} ${withoutTag(writer.image)}`;
+      volumes.set(key, { source, users: [...(volumes.get(key)?.users ?? []), writer] });
     }
   }
-  return [...writers.values()]
-    .filter(({ services, isNew }) => isNew && services.length > 1)
-    .map(
-      ({ source, services }) =>
-        `${services.join(' and ')} write to ${source} together, which corrupts a database`,
+  return [...volumes.values()].flatMap(({ source, users }) => {
+    const total = users.reduce((sum, { count }) => sum + count, 0);
+    const grows = users.some(
+      ({ before, count, countBefore }) => count > countBefore || !before.some((old) => old.source === source),
     );
+    const containers = `${total} containers of ${users.map(({ service }) => service).join(' and ')}`;
+    return total > 1 && grows ? [`${containers} write to ${source} together, which corrupts a database`] : [];
+  });
+}
+
+function withoutTag(image: string): string {
+  return image.replace(/[:@][^/]*$/, '');
 }

@@ -70,13 +70,14 @@ async function sourceRisks(
   const ownership = await readOwnership(checkout, history);
   if (ownership === 'foreign' || (ownership === 'unproven' && removesServices))
     return [takeoverRisk(app.name, history.app.repository, checkout)];
-  if (changes.length + balancerChanges.length === 0) return [];
-  const running = history.lastFromFile;
   const owner = checkout && ownership === 'unproven' && history.app.repository;
+  const transfer = riskyChanges(
+    owner ? [`${app.name} was deployed from ${owner.location}, which may be another repository`] : [],
+  );
+  if (changes.length + balancerChanges.length === 0) return transfer;
+  const running = history.lastFromFile;
   return [
-    ...riskyChanges(
-      owner ? [`${app.name} was deployed from ${owner.location}, which may be another repository`] : [],
-    ),
+    ...transfer,
     ...(await commitRisks(checkout, running)),
     ...fileRisks(provenance.files ?? [], running),
   ];

@@ -5,6 +5,7 @@ import { dataRisks } from './services.ts';
 
 const ANONYMOUS = 'a'.repeat(64);
 const specOf = (volumes: string[]) => ({
+  image: 'postgres:17',
   volumes: Object.fromEntries(volumes.map((each) => [volumeTarget(each), each])),
 });
 const target = (volumes: string[], more = {}) => ({
@@ -67,6 +68,24 @@ it('marks an anonymous volume that the successor does not inherit', async () => 
 it('marks a copy of a database, but not a reader or a backup tool', async () => {
   const withCopy = (volume: string) =>
     risks('data:/db', [target(['data:/db']), target([volume], { service: 'copy' })]);
-  expect(await withCopy('data:/db')).toBe('db and copy write to data together, which corrupts a database');
+  expect(await withCopy('data:/db')).toBe(
+    '2 containers of db and copy write to data together, which corrupts a database',
+  );
   expect([await withCopy('data:/db:ro'), await withCopy('data:/source')]).toEqual(['', '']);
+});
+
+it('marks a second node of a database, but not of a web app', async () => {
+  const scaled = (route: string) =>
+    risks('data:/db', [
+      target([], { role: 'backend', count: 2, spec: { ...specOf(['data:/db']), routes: [route] } }),
+    ]);
+  expect(await scaled('tcp:5432')).toContain('2 containers of db write to data together');
+  expect(await scaled('/')).toBe('');
+});
+
+it('finds the data that down has left for a service with another name', async () => {
+  const left = [{ service: 'old', type: 'volume', source: 'data', path: '/db', isWritable: true }];
+  expect(await risks('other:/db', [target(['pgdata:/db'], { service: 'new' })], { left })).toBe(
+    'new leaves the volume data, and starts with the empty pgdata at /db',
+  );
 });

@@ -1,7 +1,11 @@
 /** The risks of bringing services to new specs, whichever command does it. */
+
+import { tcpPortOf } from '@rollcall/membership';
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { Spec } from '../../model/container.ts';
 import { isAnonymous, type Mount } from '../../model/mounts.ts';
+import type { RolloutOptions } from '../context.ts';
+import { countOf } from '../converge/changes.ts';
 import { containersOf, type ServiceTarget, serviceContainers } from '../converge/target.ts';
 import type { ServiceData } from '../releases/app-record.ts';
 import { type DataChange, hiddenData, mountName, plannedMounts, sharedData, writtenMounts } from './data.ts';
@@ -18,35 +22,66 @@ export interface DataOptions {
   readonly left?: ServiceData;
 }
 
+/** The risks of a command that specifies nodes by its options. */
+export async function nodeRisks(
+  services: readonly Omit<Target, 'role'>[],
+  cluster: Cluster,
+  options: RolloutOptions,
+): Promise<Risk[]> {
+  const renewed = options['renew-anon-volumes'] ? services.map(({ service }) => service) : [];
+  const targets = services.map((each): Target => ({ ...each, role: 'backend' }));
+  return await dataRisks(targets, cluster, { renewed });
+}
+
 export async function dataRisks(
   targets: readonly Target[],
   cluster: Cluster,
   options: DataOptions = {},
 ): Promise<Risk[]> {
   const lasting = targets.filter(({ role, count, spec }) => !spec.isJob && (count > 0 || role === 'backend'));
-  const changes = await Promise.all(lasting.map((each) => readDataChange(each, cluster, options)));
-  const plain = changes.filter((_, index) => lasting[index]?.role === 'plain');
-  return riskyChanges([...changes.flatMap(hiddenData), ...sharedData(plain)]);
+  const containers = serviceContainers(cluster);
+  const reading = lasting.map(async (target) => {
+    const { service, spec } = target;
+    // A plain container may become nodes, or the reverse.
+    const old = containers.filter((each) => each.service === service);
+    const before = old.length > 0 ? writtenMounts(old) : leftData(target, targets, options.left ?? []);
+    // --renew-anon-volumes is meant for the assets of nodes, but it also applies to a database that is replaced.
+    const isRenewed = mayBeDatabase(target) && options.renewed?.includes(service);
+    const inherits = containersOf(target, old).length > 0 && !isRenewed;
+    const planned = await readPlannedMounts(spec, before, cluster, options);
+    return { ...target, ...planned, before, inherits, image: spec.image, countBefore: countOf(old) };
+  });
+  const changes = await Promise.all(reading);
+  return riskyChanges([...changes.flatMap(hiddenData), ...sharedData(changes.filter(mayBeDatabase))]);
 }
 
-async function readDataChange(target: Target, cluster: Cluster, options: DataOptions): Promise<DataChange> {
-  const { service, role, spec } = target;
-  const { engine } = cluster;
-  // A plain container may become nodes, or the reverse.
-  const old = serviceContainers(cluster).filter((each) => each.service === service);
-  const before =
-    old.length > 0 ? writtenMounts(old) : (options.left ?? []).filter((each) => each.service === service);
-  // --renew-anon-volumes is meant for the assets of nodes, but it also applies to a database that is replaced.
-  const inherits =
-    containersOf(target, old).length > 0 && !(options.renewed?.includes(service) && role === 'plain');
-  if (before.length === 0) return { service, before, after: plannedMounts(spec, []), inherits, empty: [] };
-  const declared = options.imageVolumes ? options.imageVolumes(spec) : await readImageVolumes(spec, cluster);
+function mayBeDatabase({ role, spec: { routes = [] } }: Target): boolean {
+  return role === 'plain' || routes.some((route) => tcpPortOf(route) !== undefined);
+}
+
+/** The service may have been renamed since `rollcall down`. */
+function leftData({ service, spec }: Target, targets: readonly Target[], left: ServiceData): Mount[] {
+  const own = left.filter((each) => each.service === service);
+  if (own.length > 0) return own;
+  return left.filter(
+    (old) => spec.volumes?.[old.path] && !targets.some((each) => each.service === old.service),
+  );
+}
+
+async function readPlannedMounts(
+  spec: Spec,
+  before: readonly Mount[],
+  cluster: Cluster,
+  { imageVolumes }: DataOptions,
+): Promise<Pick<DataChange, 'after' | 'empty'>> {
+  if (before.length === 0) return { after: plannedMounts(spec, []), empty: [] };
+  const declared = imageVolumes ? imageVolumes(spec) : await readImageVolumes(spec, cluster);
   const after = plannedMounts(spec, declared ?? before.filter(isAnonymous).map(({ path }) => path));
   const added = after
     .flatMap(({ source }) => source ?? [])
     .filter((source) => !/[\\/]/.test(source) && !before.some((each) => each.source === source));
-  const exists = await Promise.all(added.map((name) => engine.volumes.exists(name)));
-  return { service, before, after, inherits, empty: added.filter((_, index) => !exists[index]) };
+  const exists = await Promise.all(added.map((name) => cluster.engine.volumes.exists(name)));
+  return { after, empty: added.filter((_, index) => !exists[index]) };
 }
 
 async function readImageVolumes({ image }: Spec, { engine }: Cluster): Promise<string[] | undefined> {

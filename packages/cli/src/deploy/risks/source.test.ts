@@ -59,7 +59,7 @@ it.each([
 
 it.each([
   [`clone new ${SHOP}`, 'own'],
-  [`clone new ${SHOP} --depth=1`, 'own'],
+  [`clone new ${SHOP} --depth=1`, 'unproven'],
   ['git init; commit 2024', 'unproven'],
 ])('ownership of an app from Rollcall 0.1 after `%s`', async (script, ownership) => {
   const releases = [{ commit: `${running.commit}+` }];
@@ -74,7 +74,7 @@ it.each([
   [`clone old ${SHOP} --depth=1`, ['is older than release 6']],
   [`clone old ${SHOP}; commit 2024`, ['does not contain release 6']],
   [`clone main ${SHOP}; git checkout HEAD~; commit 2024`, ['does not contain release 6']],
-  ['true', ['is not a Git checkout']],
+  ['true', ['is not a checkout']],
 ])('the commit after `%s`', async (script, texts) => {
   const risks = await commitRisks(await checkout(script), running);
   expect(risks.map(({ text }) => text)).toEqual(texts.map((text) => expect.stringContaining(text)));

@@ -6,6 +6,9 @@ import type { History } from '../releases/history.ts';
 import type { Release, ReleasedFile } from '../releases/release.ts';
 import { type Risk, riskyChanges } from './risk.ts';
 
+/** Git also fails in a checkout that belongs to another user, which is common in CI containers. */
+const NO_CHECKOUT = 'not a checkout that `git log` can read';
+
 export type Ownership = 'own' | 'foreign' | 'unproven';
 
 /** Decides whether an app belongs to the repository of a checkout. An app that no repository has deployed does. */
@@ -19,8 +22,8 @@ export async function readOwnership(
   const known = await Promise.all(commits.map(async (each) => (await checkout.ancestry(each)) !== 'unknown'));
   // Earlier releases may be those of a repository that the app was taken from.
   if (owner) return compareRepositories(owner, checkout.repository, known[0] === true);
-  // Rollcall 0.1 recorded only commits, which a shallow clone is not expected to have.
-  return known.includes(true) || checkout.isShallow ? 'own' : 'unproven';
+  // Rollcall 0.1 recorded only commits.
+  return known.includes(true) ? 'own' : 'unproven';
 }
 
 /** @param hasCommit the other repository has the commit that was deployed last */
@@ -51,8 +54,10 @@ export function takeoverRisk(
   owner: Repository | undefined,
   checkout: Checkout | undefined,
 ): Risk {
-  const theirs = owner ? `the repository ${owner.location}` : 'a repository with other commits';
-  const ours = checkout?.repository.location ?? 'not a Git checkout';
+  const theirs = owner
+    ? `the repository ${owner.location}`
+    : 'a repository whose deployed commits are missing here';
+  const ours = checkout?.repository.location ?? NO_CHECKOUT;
   const other = ours === owner?.location ? 'has another history' : `is ${ours}`;
   return { kind: 'takeover', text: `the app "${app}" belongs to ${theirs}, but this directory ${other}` };
 }
@@ -67,7 +72,7 @@ export async function commitRisks(
   const { number, author, head } = running;
   const release = `release ${number} (commit ${running.commit}${author ? `, by ${author}` : ''})`;
   if (!checkout)
-    return riskyChanges([`this directory is not a Git checkout, so it may be older than ${release}`]);
+    return riskyChanges([`this directory is ${NO_CHECKOUT}, so it may be older than ${release}`]);
   const ancestry = await checkout.ancestry(commit);
   if (ancestry === 'contains') return [];
   // A shallow clone lacks the commits in between, so only the dates can be compared.

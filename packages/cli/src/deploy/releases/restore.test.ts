@@ -1,0 +1,18 @@
+import { expect, it } from 'vitest';
+import { plainContainer } from '../../model/test-containers.ts';
+import { planRestoration } from './restore.ts';
+
+it('returns to a stopped database whose successor with another image never started', async () => {
+  const mounts = [{ type: 'volume', source: 'data', path: '/db', isWritable: true }];
+  const spec = { image: 'postgres:17.1', env: {}, service: 'db', release: 1 };
+  const all = [
+    plainContainer('db1', { mounts, state: 'exited' }, spec),
+    plainContainer('db2', { mounts, state: 'created' }, { image: 'postgres:17.2', release: 2 }),
+  ];
+  const release = { number: 1, secrets: {}, services: [{ service: 'db', role: 'plain', count: 1, spec }] };
+  expect(await planRestoration(release, { name: 'rollcall', containers: [], all })).toMatchObject({
+    targets: [{ spec }],
+    changes: [{ service: 'db', action: 'replace' }],
+    notes: [],
+  });
+});
