@@ -27,6 +27,7 @@ function project(version: number, { migration = 'echo migrated', webapp = {}, db
     webapp: {
       depends_on: { migrate: { condition: 'service_completed_successfully' } },
       volumes: ['/var/tmp'],
+      restart: 'always',
       domainname: `v${version}.test`,
       ...webapp,
     },
@@ -71,10 +72,18 @@ test('a container that Docker marks unhealthy does not replace a healthy one', a
     /Docker has marked \S+ unhealthy.*no database.*The deploy was rolled back/s,
   );
   expect(await composition.ids('webapp')).toEqual(old);
+  const { HostConfig } = await composition.stage.docker.getContainer(old.join()).inspect();
+  expect(HostConfig.RestartPolicy?.Name).toBe('always');
   expect(await composition.exec('webapp', 'cat', '/var/tmp/note')).toBe('kept');
 });
 
 test('a health check that passes does not make the deploy wait for its interval', async () => {
   const webapp = { healthcheck: { test: 'true', interval: '1h' } };
   expect(await composition.deployWith(project(3, { webapp }))).toContain('webapp: 1 node, replaced');
+});
+
+test('a service that leaves its volume gets a warning', async () => {
+  expect(await composition.deployWith(project(3, { webapp: { volumes: [] } }))).toMatch(
+    /Warning: webapp leaves the anonymous volume \w+ at \/var\/tmp/,
+  );
 });

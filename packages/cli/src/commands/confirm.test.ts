@@ -1,7 +1,9 @@
 import { PassThrough } from 'node:stream';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import type { Risk } from '../deploy/risks/risk.ts';
+import type { Engine } from '../engine/engine.ts';
 import { TerminalProgress } from '../output/terminal-progress.ts';
-import { confirm } from './confirm.ts';
+import { confirm, type Guard } from './confirm.ts';
 
 beforeEach(() => void vi.stubEnv('CI', ''));
 afterEach(() => {
@@ -9,15 +11,28 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-/** @param typed undefined while the user types nothing */
-async function outcome(kind, { typed, isTTY = true, signal = new AbortController().signal, ...guard } = {}) {
+interface Situation extends Partial<Guard> {
+  /** Undefined while the user types nothing. */
+  typed?: string;
+  isTTY?: boolean;
+  signal?: AbortSignal;
+}
+
+async function outcome(
+  kind: Risk['kind'],
+  { typed, isTTY = true, signal = new AbortController().signal, ...guard }: Situation = {},
+) {
   let text = '';
-  const stderr = { isTTY, write: (chunk) => (text += chunk) };
+  const stderr = { isTTY, write: (chunk: string) => (text += chunk) };
   const stdin = Object.assign(new PassThrough(), { isTTY });
   if (typed !== undefined) stdin.end(typed);
-  const host = { stdin, stdout: {}, stderr, signal, progress: new TerminalProgress(stderr) };
-  const cluster = { name: 'shop', engine: { host: 'ssh://server' } };
-  const code = await confirm([{ kind, text: 'db is removed' }], { cluster, ...guard }, host).then(
+  const host = { stdin, stdout: new PassThrough(), stderr, signal, progress: new TerminalProgress(stderr) };
+  const cluster = { name: 'shop', engine: { host: 'ssh://server' } as Engine };
+  const code = await confirm(
+    [{ kind, text: 'db is removed' }],
+    { cluster, isProtected: false, yes: false, ...guard },
+    host,
+  ).then(
     () => 'continues',
     (error) => error.code,
   );
@@ -39,7 +54,7 @@ it.each([
   ['takeover', { typed: 'y\n' }, 'APP_TAKEN'],
   ['takeover', { isTTY: false }, 'APP_TAKEN'],
   ['takeover', { yes: true }, 'continues'],
-])('a %s with %j: %s', async (kind, situation, code) => {
+] as const)('a %s with %j: %s', async (kind, situation, code) => {
   expect(await outcome(kind, situation)).toMatchObject({ code });
 });
 

@@ -14,6 +14,7 @@ import type { ConvergeOptions } from '../deploy/converge/converge.ts';
 import { History } from '../deploy/releases/history.ts';
 import { deployRisks } from '../deploy/risks/deploy.ts';
 import type { Engine } from '../engine/engine.ts';
+import { warnIfUpgradeDue } from '../images/running-builds.ts';
 import { appPlanText, risksText } from '../output/plan-text.ts';
 import { appResultText } from '../output/result-text.ts';
 import { createPaint } from '../output/text.ts';
@@ -61,7 +62,7 @@ export async function deployFile(
   stdout.write(appPlanText(heading, plan, [...additions, ...images.transfers], paint));
   const risks = await deployRisks(loaded, plan, images.byService, state, options);
   stdout.write(risksText(risks, paint));
-  if (options['dry-run']) return;
+  if (options['dry-run']) return await warnIfUpgradeDue(found, host);
   const isProtected = history.app.isProtected || app.cluster.protect === true;
   const guard = { cluster: found, isProtected, yes: options.yes };
   await confirm(risks, { ...guard, isInPlan: true }, host);
@@ -84,11 +85,12 @@ export async function deployFile(
   const headline = `${app.name} runs release ${release.number}`;
   if (plan.changes.length + plan.balancerChanges.length === 0) {
     stdout.write(`${headline}\n`);
-    return;
+    return await warnIfUpgradeDue(found, host);
   }
   const [overview, now] = await Promise.all([orchestrator.status(), orchestrator.read()]);
   stdout.write(appResultText(headline, overview, engine.host, paint));
   for (const warning of await clientAddressWarnings(now)) progress.warn(warning);
+  await warnIfUpgradeDue(now, host);
 }
 
 async function withConfigs(

@@ -1,18 +1,19 @@
 import { findTemplate, requireBalancer, requireCluster } from '../cluster/lookup.ts';
 import { Project } from '../deploy/app/file/project.ts';
 import { locateCluster } from '../deploy/app/locate.ts';
-import { deployComposed } from '../deploy/compose/deploy.ts';
+import { type ComposeDeploy, deployComposed } from '../deploy/compose/deploy.ts';
 import { applyAsRelease } from '../deploy/releases/apply.ts';
 import { History } from '../deploy/releases/history.ts';
 import { nodeRisks } from '../deploy/risks/services.ts';
 import type { Engine } from '../engine/engine.ts';
+import { warnIfUpgradeDue } from '../images/running-builds.ts';
 import { nodeImage } from '../images/wrap/node-image.ts';
 import { type FoundContainer, isLive } from '../model/container.ts';
 import { counted } from '../model/counted.ts';
 import { CliError } from '../model/errors.ts';
 import { currentPrefix, groupBySlot, serviceNodes } from '../model/nodes.ts';
 import { DEFAULT_SERVICE } from '../model/service-variables.ts';
-import { confirmAt } from './confirm.ts';
+import { confirm, confirmAt } from './confirm.ts';
 import { deployFile } from './deploy-file.ts';
 import { openClusterAt } from './open-cluster.ts';
 import {
@@ -84,7 +85,15 @@ export const deploy = defineCommand({
     const { image: imageName, services, compose, file, cluster: project, order, ...limits } = values;
     if (compose) {
       const named = [imageName ?? [], services ?? []].flat();
-      host.stdout.write(await deployComposed({ services: named, files: file, project, order, limits }, host));
+      const request: ComposeDeploy = {
+        services: named,
+        files: file,
+        project,
+        order,
+        limits,
+        confirm: (risks, cluster) => confirm(risks, { cluster, isProtected: false, yes: values.yes }, host),
+      };
+      host.stdout.write(await deployComposed(request, host));
       return;
     }
     const { service = DEFAULT_SERVICE, 'at-a-time': atATime } = values;
@@ -121,6 +130,7 @@ export const deploy = defineCommand({
     const nodes = counted(count, `${service} node`);
     const verb = `${isChanged ? 'now' : 'already'} run${count === 1 ? 's' : ''}`;
     host.stdout.write(`${nodes} ${verb} ${imageName}\n`);
+    await warnIfUpgradeDue(await orchestrator.read(), host);
   },
 });
 

@@ -7,8 +7,13 @@ it.each([
   ['start-first', undefined, 'stop-first'],
   [undefined, 'start-first', 'stop-first'],
   ['stop-first', 'start-first', 'stop-first'],
-])('a writer with the order %s and a successor with %s are replaced %s', (before, after, order) => {
-  const mounts = [{ type: 'volume', source: 'data', path: '/data', isWritable: true }];
-  const nodes = [foundContainer('s1', { mounts, spec: { extras: { updateOrder: before } } })];
-  expect(safeOrder(nodes, nodes, { extras: { updateOrder: after } })).toBe(order);
+] as const)('a writer with the order %s and a successor with %s are replaced %s', (before, after, order) => {
+  const mounts = [{ type: 'volume' as const, source: 'data', path: '/data', isWritable: true }];
+  const nodes = [
+    foundContainer('s1', {
+      mounts,
+      spec: { image: 'app', env: {}, extras: { ...(before && { updateOrder: before }) } },
+    }),
+  ];
+  expect(safeOrder(nodes, nodes, { extras: { ...(after && { updateOrder: after }) } })).toBe(order);
 });

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { engineContainer, foundContainer } from '../../model/test-containers.ts';
 import { secondWriterProblems } from './second-writer.ts';
 
-const mount = { type: 'volume', source: 'data', path: '/db', isWritable: true };
+const mount = { type: 'volume' as const, source: 'data', path: '/db', isWritable: true };
 const writer = (node: string, more = {}) => foundContainer(node, { mounts: [mount], slot: 'first', ...more });
 const db = writer('db1', { role: 'plain' });
 const foreign = (more = {}) => engineContainer('other', { mounts: [{ ...mount, ...more }] });

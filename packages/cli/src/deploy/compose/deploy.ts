@@ -13,6 +13,8 @@ import type { Order } from '../../model/order.ts';
 import { safeOrder } from '../../model/safe-order.ts';
 import { createContext, type DeployContext, type RolloutOptions } from '../context.ts';
 import { replace } from '../reconcile/replace.ts';
+import type { Risk } from '../risks/risk.ts';
+import { successorRisks } from '../risks/services.ts';
 import { keptVolumesText, unusedVolumes } from '../volumes/unused.ts';
 import { Additions } from './additions.ts';
 import { inherited, planBatches, type Rollout, withInheritedVolumes } from './batches.ts';
@@ -44,6 +46,8 @@ export interface ComposeDeploy {
   /** Undefined for the one in the Compose file, or else the one that is safe for a service's volumes. */
   readonly order: Order | undefined;
   readonly limits: RolloutOptions;
+  /** Throws unless the user accepts the risks. */
+  readonly confirm: (risks: readonly Risk[], cluster: Cluster) => Promise<void>;
 }
 
 /**
@@ -75,7 +79,7 @@ export async function deployComposed(options: ComposeDeploy, host: ComposeHost):
   const additions = await Additions.beside(services, compose, context);
   const { plans, rollouts } = await prepare(
     services,
-    { definition, compose, additions, order: options.order },
+    { definition, compose, additions, order: options.order, confirm: options.confirm },
     context,
   );
   try {
@@ -91,7 +95,7 @@ export async function deployComposed(options: ComposeDeploy, host: ComposeHost):
     .join('');
 }
 
-interface Project {
+interface Project extends Pick<ComposeDeploy, 'confirm'> {
   readonly definition: ProjectDefinition;
   readonly compose: Compose;
   readonly additions: Additions;
@@ -125,9 +129,19 @@ async function prepare(
       .map((plan) => {
         const [sample] = composedContainers([plan.service], { name: context.name, all: samples });
         const start = chooseStart(plan, sample, project, context);
+        const risks = sample ? successorRisks(plan.service, plan.old, sample) : [];
         // After an interruption, an up-to-date container has replaced one that is gone, not one that is still running.
-        return { ...plan, ...start, missing: start.order === 'stop-first' ? plan.old.length : plan.missing };
+        return {
+          ...plan,
+          ...start,
+          risks,
+          missing: start.order === 'stop-first' ? plan.old.length : plan.missing,
+        };
       });
+    await project.confirm(
+      changed.flatMap(({ risks }) => risks),
+      context,
+    );
     await satisfy(dependenciesOf(services, definition), compose, context);
     for (const isByCompose of [false, true]) {
       const group = changed.filter((plan) => plan.missing > 0 && plan.isByCompose === isByCompose);

@@ -4,9 +4,11 @@ import { blocks, rejectHandovers } from './succession.ts';
 
 const plain = (service: string, volume: string) => ({
   service,
-  role: 'plain',
+  role: 'plain' as const,
+  imageId: 'sha256:1',
+  dependsOn: [],
   count: 1,
-  spec: { volumes: { '/db': `${volume}:/db` } },
+  spec: { image: 'db', env: {}, volumes: { '/db': `${volume}:/db` } },
 });
 const running = [foundContainer('db1', plain('db', 'data'))];
 
@@ -18,7 +20,10 @@ it('rejects moving data between two services that both remain', () => {
 });
 
 it('stops a renamed writer first once its file no longer has start-first', () => {
-  const mounts = [{ type: 'volume', source: 'data', path: '/db', isWritable: true }];
-  const old = foundContainer('s1', { mounts, spec: { extras: { updateOrder: 'start-first' } } });
+  const mounts = [{ type: 'volume' as const, source: 'data', path: '/db', isWritable: true }];
+  const old = foundContainer('s1', {
+    mounts,
+    spec: { image: 'db', env: {}, extras: { updateOrder: 'start-first' } },
+  });
   expect(blocks([old], plain('db', 'data'))).toBe(true);
 });

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import type { Engine } from '../../engine/engine.ts';
 import { History } from './history.ts';
 
 function read(files: Record<string, string>, existing: string[] = []) {
@@ -6,7 +7,7 @@ function read(files: Record<string, string>, existing: string[] = []) {
     readFiles: async () => new Map(Object.entries(files)),
     exists: async (name: string) => existing.includes(name),
   };
-  return History.read({ name: 'shop', engine: { volumes } });
+  return History.read({ name: 'shop', engine: { volumes } as unknown as Engine });
 }
 
 const release = (more: object) =>

@@ -1,5 +1,7 @@
 /** The changes after which a service no longer finds its data, or is no longer alone with it. */
+
 import type { FoundContainer, Spec } from '../../model/container.ts';
+import { repositoryName } from '../../model/image-name.ts';
 import { isAnonymous, isReadOnlyVolume, type Mount, mountPath, volumeSource } from '../../model/mounts.ts';
 
 /** A mount that a service will have. An anonymous volume has no source yet. */
@@ -98,7 +100,7 @@ export function sharedData(writers: readonly Writer[]): string[] {
   for (const writer of writers) {
     for (const { source, path, isWritable } of writer.after) {
       if (source === undefined || !isWritable) continue;
-      const key = `${source} ${path} ${withoutTag(writer.image)}`;
+      const key = `${source} ${path} ${repositoryName(writer.image)}`;
       volumes.set(key, { source, users: [...(volumes.get(key)?.users ?? []), writer] });
     }
   }
@@ -110,8 +112,4 @@ export function sharedData(writers: readonly Writer[]): string[] {
     const containers = `${total} containers of ${users.map(({ service }) => service).join(' and ')}`;
     return total > 1 && grows ? [`${containers} write to ${source} together, which corrupts a database`] : [];
   });
-}
-
-function withoutTag(image: string): string {
-  return image.replace(/[:@][^/]*$/, '');
 }

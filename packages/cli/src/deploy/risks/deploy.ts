@@ -76,11 +76,7 @@ async function sourceRisks(
   );
   if (changes.length + balancerChanges.length === 0) return transfer;
   const running = history.lastFromFile;
-  return [
-    ...transfer,
-    ...(await commitRisks(checkout, running)),
-    ...fileRisks(provenance.files ?? [], running),
-  ];
+  return [...transfer, ...(await commitRisks(checkout, running)), ...fileRisks(provenance, running)];
 }
 
 /** Jobs have done their work, and a service that changes its role is only replaced. */

@@ -2,10 +2,14 @@ import { expect, it } from 'vitest';
 import { portRisks } from './ports.ts';
 
 const db = (address: string) => ({
+  image: 'db',
+  env: {},
   service: 'db',
   extras: { ports: [{ target: '5432/tcp', hostPort: '5432', address }] },
 });
 const balancer = (more = {}) => ({
+  image: 'ha',
+  env: {},
   published: { bind: 'all', http: 80, stats: 1936, statsBind: '127.0.0.1', ...more },
 });
 const DB = 'the port 5432:5432/tcp of db becomes public on all addresses';

@@ -1,4 +1,6 @@
 import { expect, it } from 'vitest';
+import type { Engine } from '../../engine/engine.ts';
+import type { Mount } from '../../model/mounts.ts';
 import { volumeSource, volumeTarget } from '../../model/mounts.ts';
 import { plainContainer } from '../../model/test-containers.ts';
 import { dataRisks } from './services.ts';
@@ -6,21 +8,22 @@ import { dataRisks } from './services.ts';
 const ANONYMOUS = 'a'.repeat(64);
 const specOf = (volumes: string[]) => ({
   image: 'postgres:17',
+  env: {},
   volumes: Object.fromEntries(volumes.map((each) => [volumeTarget(each), each])),
 });
 const target = (volumes: string[], more = {}) => ({
   service: 'db',
-  role: 'plain',
+  role: 'plain' as const,
   count: 1,
   spec: specOf(volumes),
   ...more,
 });
 
-async function risks(volume: string, targets: object[], options = {}): Promise<string> {
+async function risks(volume: string, targets: ReturnType<typeof target>[], options = {}): Promise<string> {
   const source = volumeSource(volume) ?? ANONYMOUS;
   const type = source.startsWith('/') ? 'bind' : 'volume';
-  const mounts = [{ type, source, path: volumeTarget(volume), isWritable: !volume.endsWith(':ro') }];
-  const engine = { volumes: { exists: async (name: string) => name === 'backup' } };
+  const mounts: Mount[] = [{ type, source, path: volumeTarget(volume), isWritable: !volume.endsWith(':ro') }];
+  const engine = { volumes: { exists: async (name: string) => name === 'backup' } } as Engine;
   const cluster = {
     name: 'rollcall',
     engine,

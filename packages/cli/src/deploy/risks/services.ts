@@ -2,7 +2,7 @@
 
 import { tcpPortOf } from '@rollcall/membership';
 import type { Cluster } from '../../cluster/cluster.ts';
-import type { Spec } from '../../model/container.ts';
+import type { FoundContainer, Spec } from '../../model/container.ts';
 import { isAnonymous, type Mount } from '../../model/mounts.ts';
 import type { RolloutOptions } from '../context.ts';
 import { countOf } from '../converge/changes.ts';
@@ -31,6 +31,16 @@ export async function nodeRisks(
   const renewed = options['renew-anon-volumes'] ? services.map(({ service }) => service) : [];
   const targets = services.map((each): Target => ({ ...each, role: 'backend' }));
   return await dataRisks(targets, cluster, { renewed });
+}
+
+/** The risks of a successor that Compose has already created, together with its volumes. */
+export function successorRisks(
+  service: string,
+  old: readonly FoundContainer[],
+  { mounts }: Pick<FoundContainer, 'mounts'>,
+): Risk[] {
+  const after = mounts.map((mount) => ({ ...mount, source: isAnonymous(mount) ? undefined : mount.source }));
+  return riskyChanges(hiddenData({ service, before: writtenMounts(old), after, inherits: true, empty: [] }));
 }
 
 export async function dataRisks(

@@ -5,9 +5,12 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { Checkout } from '../app/checkout.ts';
 import { readProvenance } from '../app/provenance.ts';
+import type { Repository } from '../releases/app-record.ts';
+import type { Release } from '../releases/release.ts';
 import { commitRisks, fileRisks, readOwnership } from './source.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'checkouts-'));
+const EMPTY = { number: 1, createdAt: '', changes: [], services: [], secrets: {} };
 const SHOP = 'git@git.test:acme/shop.git';
 
 /** `commit YEAR` adds a commit, and `clone BRANCH ORIGIN [OPTION]` clones one branch of the shop. */
@@ -29,14 +32,14 @@ const provenance = async (files: Record<string, string>) =>
     await Checkout.read(directory),
   );
 
-let repository: unknown;
-let running: object;
+let repository: Repository | undefined;
+let running: Release;
 beforeAll(async () => {
   const history =
     'commit 2021; git branch old; commit 2022; git checkout -b new; commit 2023; git checkout main';
   const script = `git init -b main; git remote add origin ${SHOP}; touch compose.yaml; git add .; ${history}`;
-  ({ repository } = await checkout(script, directory));
-  running = { number: 6, ...(await provenance({ 'compose.yaml': '' })) };
+  repository = (await checkout(script, directory))?.repository;
+  running = { ...EMPTY, number: 6, ...(await provenance({ 'compose.yaml': '' })) };
 });
 afterAll(() => rmSync(root, { recursive: true }));
 
@@ -52,9 +55,12 @@ it.each([
   ['another clone of a template', 'clone old git@git.test:acme/blog; commit 2024', 'foreign'],
   ['a shallow clone of another repository', 'clone new git@git.test:acme/blog --depth=1', 'foreign'],
 ])('ownership for %s', async (_, script, ownership) => {
-  expect(await readOwnership(await checkout(script), { app: { repository }, releases: [running] })).toBe(
-    ownership,
-  );
+  expect(
+    await readOwnership(await checkout(script), {
+      app: { isProtected: false, repository },
+      releases: [running],
+    }),
+  ).toBe(ownership);
 });
 
 it.each([
@@ -62,8 +68,10 @@ it.each([
   [`clone new ${SHOP} --depth=1`, 'unproven'],
   ['git init; commit 2024', 'unproven'],
 ])('ownership of an app from Rollcall 0.1 after `%s`', async (script, ownership) => {
-  const releases = [{ commit: `${running.commit}+` }];
-  expect(await readOwnership(await checkout(script), { app: {}, releases })).toBe(ownership);
+  const releases = [{ ...EMPTY, commit: `${running.commit}+` }];
+  expect(await readOwnership(await checkout(script), { app: { isProtected: false }, releases })).toBe(
+    ownership,
+  );
 });
 
 it.each([
@@ -82,13 +90,13 @@ it.each([
 
 it('marks an untracked override file until that text is deployed, and a file that is forgotten', async () => {
   const withOverride = (text: string) => provenance({ 'compose.yaml': '', 'compose.override.yaml': text });
-  const debug = { number: 7, ...(await withOverride('DEBUG')) };
+  const debug = { ...EMPTY, number: 7, ...(await withOverride('DEBUG')) };
   const untracked = [{ text: expect.stringContaining('not in Git') }];
   expect(debug.commit).toBe(`${running.commit}+`);
-  expect(fileRisks(debug.files, undefined)).toMatchObject(untracked);
-  expect(fileRisks(debug.files, debug)).toEqual([]);
-  expect(fileRisks((await withOverride('other')).files, debug)).toMatchObject(untracked);
-  expect(fileRisks(running.files, debug)).toMatchObject([
+  expect(fileRisks(debug, undefined)).toMatchObject(untracked);
+  expect(fileRisks(debug, debug)).toEqual([]);
+  expect(fileRisks(await withOverride('other'), debug)).toMatchObject(untracked);
+  expect(fileRisks(running, debug)).toMatchObject([
     {
       text: 'this deploy reads compose.yaml, but release 7 was deployed from compose.yaml, compose.override.yaml',
     },

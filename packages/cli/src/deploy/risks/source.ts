@@ -3,7 +3,7 @@ import { posix } from 'node:path';
 import type { Checkout } from '../app/checkout.ts';
 import type { Repository } from '../releases/app-record.ts';
 import type { History } from '../releases/history.ts';
-import type { Release, ReleasedFile } from '../releases/release.ts';
+import type { Provenance, Release } from '../releases/release.ts';
 import { type Risk, riskyChanges } from './risk.ts';
 
 /** Git also fails in a checkout that belongs to another user, which is common in CI containers. */
@@ -83,7 +83,7 @@ export async function commitRisks(
 }
 
 /** @param running the last release that was deployed from a file */
-export function fileRisks(files: readonly ReleasedFile[], running: Release | undefined): Risk[] {
+export function fileRisks({ files = [] }: Provenance, running: Release | undefined): Risk[] {
   const before = running?.files ?? [];
   const [old, now] = [before, files].map((each) => each.map(({ path }) => path).join(', '));
   const overrides = files.filter(
