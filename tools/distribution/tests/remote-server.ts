@@ -4,6 +4,7 @@ import { LOG, SSHD, SshServer } from './ssh-server.ts';
 
 /** The rule has no target, so it only counts. */
 const PREPARE = `iptables --append INPUT --protocol tcp --dport 22
+mkdir -p /run/sshd
 rm -f ${LOG}
 ${SSHD.join(' ')} &`;
 
