@@ -4,4 +4,5 @@ services:
   web:
     build: .
     x-rollcall:
+      port: 8080
       route: /

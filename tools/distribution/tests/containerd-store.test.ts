@@ -120,7 +120,7 @@ describe("Docker Hub's images with Rollcall's names", () => {
     const file = join(await stage.directory(), 'compose.yaml');
     const web = {
       build: { dockerfile_inline: 'FROM rollcall/webapp\nENV A=1' },
-      'x-rollcall': { route: '/' },
+      'x-rollcall': { port: 3000 },
     };
     await writeFile(file, JSON.stringify({ name: 'built', services: { web } }));
     await host.rollcall('deploy', '--file', file, '--dry-run');
@@ -342,6 +342,7 @@ describe("with small substitutes for Rollcall's images", () => {
         'WORKDIR /run',
         'WORKDIR /var/log',
         `LABEL org.opencontainers.image.title=${name} org.opencontainers.image.version=${VERSION}`,
+        `LABEL rollcall.sources=${(await stage.docker.getImage(name).inspect()).Config.Labels['rollcall.sources']}`,
       ];
       await host.build(name, dockerfile.join('\n'));
     }
