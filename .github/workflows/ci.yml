@@ -18,8 +18,5 @@ jobs:
       - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
         with:
           node-version: 24
-      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
-        with:
-          init-shell: none
       # Some tests start their own Docker engine, which needs root.
       - run: sudo --preserve-env=CI env "PATH=$PATH" .ci/run
