@@ -78,14 +78,16 @@ export class UpgradedCluster {
 
   /** Compares the sources of the nodes with a release's, without relying on the CLI. @throws Error if any differs */
   async requireSourcesOf(release: Release): Promise<void> {
-    const { nodes } = JSON.parse(await this.run(release, ['ps', '--json']));
-    for (const { node } of nodes.filter(({ container }: { container?: object }) => container)) {
-      const container = this.#stage.docker.getContainer(`${this.name}-${node}`);
+    const label = [`rollcall.cluster=${this.name}`, 'rollcall.role'];
+    const nodes = await this.#stage.docker.listContainers({ filters: { label } });
+    if (nodes.length === 0) throw new Error(`${this.name} has no running nodes`);
+    for (const { Id, Names } of nodes) {
+      const container = this.#stage.docker.getContainer(Id);
       const { stdout } = await execIn(container, ['cat', '/opt/rollcall/role/sources.json']);
       const { image, sources } = JSON.parse(stdout || '{}');
       const wanted = image && (await this.#stage.docker.getImage(`${image}:${release.tag}`).inspect());
       if (!wanted || wanted.Config.Labels['rollcall.sources'] !== sources)
-        throw new Error(`${node} was not upgraded`);
+        throw new Error(`${Names} was not upgraded`);
     }
   }
 

@@ -77,7 +77,7 @@ async function startCluster(cluster: UpgradedCluster, stage: Stage, release: Rel
   const service = ['--service', 'shop', '--route', 'localhost'];
   await cluster.run(release, ['add', app, '--name', 'shop', '--port', '3000', ...service, ...patience]);
   const plain = await stage.image('plain', PLAIN_APP);
-  stage.ownImage(`${plain}-node`);
+  stage.ownImage(`${plain}:node`);
   const wrapped = ['--service', 'wrapped', '--route', 'wrapped.test', '--nodes', '1'];
   await cluster.run(release, ['up', '--image', plain, ...wrapped, ...patience]);
 }
