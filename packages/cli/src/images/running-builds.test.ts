@@ -18,7 +18,10 @@ const node = (name: string, id: string, more: Partial<FoundContainer> = {}) =>
 async function remaining(...containers: FoundContainer[]) {
   const partial: Partial<Engine> = {
     readFile: async (id) => files[id],
-    finishedImage: async () => undefined,
+    finishedImage: async (id) => ({
+      id,
+      config: { Labels: id === 'early wrap' ? { 'rollcall.wrapped': '[]' } : {} },
+    }),
     hasRuntime: async (image) => image !== 'plain',
   };
   const engine = partial as Engine;
@@ -48,6 +51,10 @@ it.each(['rollcall/haproxy', 'plain'])('an old node of %s means that the upgrade
   expect(await remaining(node('s1', 'old', { spec: { image, env: {} } }))).toMatchObject([
     { isFailure: true },
   ]);
+});
+
+it('does not trust the version in an image that an earlier CLI wrapped', async () => {
+  expect(await remaining(node('s1', 'new', { imageId: 'early wrap' }))).toHaveLength(1);
 });
 
 it('reads another node of the image if one does not respond', async () => {

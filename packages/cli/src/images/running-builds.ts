@@ -9,6 +9,7 @@ import { CliError } from '../model/errors.ts';
 import type { ImageHost } from './obtain.ts';
 import { buildOf, ownName } from './own-images.ts';
 import { wantedBuild } from './wanted-build.ts';
+import { mayHaveForeignRuntime } from './wrap/node-image.ts';
 
 /** Files stay with the runtime when an image copies it or overrides its labels. Version 0.1.0 has only the second. */
 const STAMP = '/opt/rollcall/role/sources.json';
@@ -42,7 +43,8 @@ export async function otherBuilds(
     if (!build) return [{ nodes, build, isNewer: false }];
     const name = ownName(build.image) ?? '';
     const wanted = await wantedBuild(name, host);
-    if (isCurrent(build, wanted)) return [];
+    // The files of a runtime from Docker Hub prove nothing.
+    if (isCurrent(build, wanted) && !(await mayHaveForeignRuntime(engine, id))) return [];
     // Only labels have the commit's date, because a new commit alone must not change an image's files.
     const images = await Promise.all(
       [id, `rollcall/${name}:latest`].map((each) => engine.finishedImage(each)),

@@ -2,9 +2,11 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from '../../cluster/cluster.ts';
+import { readCluster } from '../../cluster/cluster.ts';
 import { readerWithUnmanagedNodes } from '../../cluster/unmanaged.ts';
 import type { Engine } from '../../engine/engine.ts';
 import { withEqualImage } from '../../images/retention/equal-images.ts';
+import { warnIfUpgradeDue } from '../../images/running-builds.ts';
 import { composedContainers, parseComposeOrigin } from '../../model/compose-origin.ts';
 import { type FoundContainer, isLive } from '../../model/container.ts';
 import { counted } from '../../model/counted.ts';
@@ -90,6 +92,7 @@ export async function deployComposed(options: ComposeDeploy, host: ComposeHost):
   context.progress.print(keptVolumesText(unusedVolumes(found.containers, (await read()).all)));
   for (const warning of await driftWarnings(services, definition, compose, context))
     context.progress.warn(warning);
+  await warnIfUpgradeDue(await readCluster(found), host);
   return plans
     .map((plan) => resultText(rollouts.find(({ service }) => service === plan.service) ?? plan))
     .join('');
