@@ -9,6 +9,7 @@ import { POSTGRES } from './stand-in-images.ts';
 import { Terminal } from './terminal.ts';
 
 const DEPLOY = 'rollcall deploy --watch 0 --ready-limit 600';
+const ROLLBACK = DEPLOY.replace('deploy', 'rollback');
 const COMMIT = 'git add . && git -c user.name=Test -c user.email=test@example.com commit --quiet --message';
 const DATA = '/var/lib/postgresql/data';
 
@@ -17,7 +18,7 @@ x-rollcall: { host: "ssh://server", protect: true }
 services:
   web:
     image: rollcall/webapp
-    x-rollcall: { route: / }
+    x-rollcall: { port: 3000, route: / }
   db:
     image: ${postgres}
     restart: always
@@ -28,7 +29,7 @@ services:
     image: rollcall/webapp
     profiles: [reporting]
     deploy: { replicas: 0 }
-    x-rollcall:
+    x-rollcall: { port: none }
 volumes: { data: {}, pgdata: {} }
 `;
 
@@ -94,6 +95,14 @@ async function rejected(code: string, command: () => Promise<string>): Promise<s
   return output;
 }
 
+async function killAt(line: RegExp, command: string): Promise<void> {
+  await write('log', '');
+  const killed = run(`${command} > log 2>&1 & echo $! > pid; wait $!`);
+  await until(`${line}`, () => read('log'), { accept: (log) => line.test(log), limitMs: 300_000 });
+  await terminal.run('kill -KILL $(cat pid)');
+  expect(await killed).toMatch(/exit 137\n$/);
+}
+
 const DATABASES = 'docker ps --filter label=rollcall.service=db --format {{.Names}}';
 const sql = (query: string) =>
   server.shell(`docker exec $(${DATABASES}) psql --no-align --tuples-only --command '${query}'`);
@@ -138,23 +147,34 @@ test('a shallow clone over HTTPS deploys a newer commit, and the release records
 test('a reboot after a killed deploy starts one database, and no committed row is lost', async () => {
   // The successor never becomes ready, so the deploy is still running when it is killed.
   await edit('--host=127.0.0.1', '--port=1');
-  await write('log', '');
-  const killed = run(`${DEPLOY} > log 2>&1 & echo $! > pid; wait $!`);
-  await until('the successor to start', async () => /db2 +started/.test(await read('log')), {
-    limitMs: 300_000,
-  });
-  await terminal.run('kill -KILL $(cat pid)');
-  await killed;
+  await killAt(/db2 +started/, DEPLOY);
   await until('the successor to accept sessions', orders);
   await server.reboot();
   expect(await server.shell(DATABASES)).toBe('shop-db2');
   await until('the database to recover', orders);
   await sql('INSERT INTO orders SELECT generate_series(151, 300)');
 
-  await succeed('rollcall rollback --watch 0 --ready-limit 600');
+  expect(await succeed('rollcall ps')).toContain('shop: a deploy or rollback has not finished');
+  await succeed(ROLLBACK);
   const policy = `docker inspect --format '{{.Name}} {{.HostConfig.RestartPolicy.Name}}' $(${DATABASES} --all)`;
   expect(await server.shell(policy)).toBe('/shop-db1 always');
   expect(await orders()).toBe('300');
+});
+
+test('a rollback after a deploy that was killed in before-deploy keeps the running release', async () => {
+  await edit('route: /', 'route: /, before-deploy: [sh, -c, "echo migrating; sleep 600"]');
+  await killAt(/migrating/, DEPLOY);
+  await server.shell('docker rm --force shop-web-before-deploy');
+  expect(await succeed(ROLLBACK)).toMatch(/No changes.*runs release 2/s);
+});
+
+test('a rollback undrains the nodes that a killed deploy has drained', async () => {
+  await edit('  web:', '  web:\n    environment: { VERSION: next }');
+  await killAt(/s2 +in rotation/, DEPLOY.replace('--watch 0', '--watch 600'));
+  // The deploy does the same at the end of its watch.
+  await succeed('rollcall drain s1');
+  expect(await succeed(ROLLBACK)).toMatch(/s1 +in rotation.*runs release 2/s);
+  expect(await succeed('rollcall ps')).not.toContain('not finished');
 });
 
 test('ps reports a second writer', async () => {

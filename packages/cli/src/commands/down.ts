@@ -2,6 +2,7 @@ import { allContainers, type Cluster, readCluster } from '../cluster/cluster.ts'
 import { rejectComposeCluster } from '../cluster/compose-guard.ts';
 import { otherClusters } from '../cluster/lookup.ts';
 import { readOverview } from '../cluster/overview/read-overview.ts';
+import { clearPending } from '../cluster/pending.ts';
 import { locateCluster } from '../deploy/app/locate.ts';
 import { removeOneOffs } from '../deploy/one-off/remove.ts';
 import type { Orchestrator } from '../deploy/orchestrator.ts';
@@ -90,6 +91,7 @@ async function removeContainers(found: Cluster, host: CommandHost): Promise<void
   await removeOneOffs(found, host);
   await stopAll(found, host);
   await disconnectApps(found.containers, found);
+  await clearPending(found);
 }
 
 /** Lets the next deploy notice that a service does not return to its volumes. */

@@ -1,5 +1,6 @@
 import type { Cluster } from '../cluster/cluster.ts';
 import { requireBalancer, requireCluster } from '../cluster/lookup.ts';
+import { clearPending, markPending, pendingRelease } from '../cluster/pending.ts';
 import { locateCluster } from '../deploy/app/locate.ts';
 import { convergeOrRestore } from '../deploy/releases/all-or-nothing.ts';
 import { History } from '../deploy/releases/history.ts';
@@ -60,6 +61,7 @@ export const rollback = defineCommand({
     if (values['dry-run']) return;
     await confirmAt(location, risks, { cluster: found, history, yes: values.yes, isInPlan: true }, host);
     // This comes first, so that the same command resumes an interrupted rollback.
+    await markPending(found, release.number);
     await history.setCurrent(release);
     try {
       await convergeOrRestore(
@@ -74,6 +76,7 @@ export const rollback = defineCommand({
         await history.setCurrent(current);
       throw error;
     }
+    await clearPending(found);
     stdout.write(`${found.name} runs release ${release.number}\n`);
   },
 });
@@ -98,6 +101,8 @@ async function chooseRelease(
 
 /** If an interrupted command has left the cluster in another state, the current release is the one to return to. */
 async function defaultRelease(current: Release, cluster: Cluster): Promise<number | undefined> {
+  if (pendingRelease(cluster) === current.number) return current.number;
+  // `rollcall up` and Rollcall 0.1 do not mark their changes.
   const { changes } = await planRestoration(current, cluster);
   return changes.every(({ action }) => action === 'start') ? current.previous : current.number;
 }

@@ -9,6 +9,8 @@ import { runSettingsEntries } from './run-settings.ts';
 export const CLUSTER_LABEL = 'rollcall.cluster';
 /** The label of a lock container. It identifies the holder, as JSON. */
 export const LOCK_LABEL = 'rollcall.lock';
+/** The label of the container that marks an unfinished deploy or rollback. */
+export const PENDING_LABEL = 'rollcall.pending';
 /** The label of a container that only gives access to files. A killed command may leave one behind. */
 export const TEMPORARY_LABEL = 'rollcall.temporary';
 const NODE_LABEL = 'rollcall.node';
@@ -61,7 +63,7 @@ const labels = v.object({
 
 /** Whether the CLI has created a container for its own use, in which case the version of its image does not matter. */
 export function isAuxiliary(all: Readonly<Record<string, string>>): boolean {
-  return LOCK_LABEL in all || TEMPORARY_LABEL in all;
+  return LOCK_LABEL in all || PENDING_LABEL in all || TEMPORARY_LABEL in all;
 }
 
 /** The labels that all nodes of one service have in common, or all balancers. */

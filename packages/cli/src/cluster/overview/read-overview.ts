@@ -1,10 +1,11 @@
 import { type FoundContainer, isLive } from '../../model/container.ts';
 import { plainContainers } from '../../model/labels.ts';
-import type { Cluster } from '../cluster.ts';
+import { allContainers, type Cluster } from '../cluster.ts';
 import { readStatus } from '../node-status.ts';
 import { buildOverview, containerLine, type Overview, sharedNodeNames } from './overview.ts';
 import { describeProblem } from './problem.ts';
 import { secondWriterProblems } from './second-writer.ts';
+import { isHalfReplaced, unfinishedProblems } from './unfinished.ts';
 import { untroubledNodes } from './untroubled.ts';
 
 export async function readOverview(cluster: Cluster): Promise<Overview> {
@@ -12,7 +13,10 @@ export async function readOverview(cluster: Cluster): Promise<Overview> {
     readNodes(cluster),
     Promise.all(plainContainers(cluster).map((each) => observe(cluster, each))),
   ]);
-  const overview = { ...nodes, problems: [...secondWriterProblems(cluster), ...nodes.problems] };
+  const overview = {
+    ...nodes,
+    problems: [...secondWriterProblems(cluster), ...unfinishedProblems(cluster), ...nodes.problems],
+  };
   if (plain.length === 0) return overview;
   const lines = plain.map(({ container, exitCode }) => {
     const { node, service = node } = container;
@@ -51,6 +55,9 @@ async function observe(cluster: Cluster, container: FoundContainer) {
   if (role === 'plain' && state === 'running') return { container };
   const status = role !== 'plain' && isLive(container) ? await readStatus(engine, container) : undefined;
   const life = isLive(container) || state === 'created' ? undefined : await engine.life(id);
-  const problem = await describeProblem(engine, container, status, life);
+  // Starting it by hand could give a volume two writers.
+  const isWaiting =
+    ['created', 'exited'].includes(state) && isHalfReplaced(container, allContainers(cluster));
+  const problem = isWaiting ? undefined : await describeProblem(engine, container, status, life);
   return { container, status, exitCode: life?.exitCode, problem };
 }

@@ -1,6 +1,7 @@
 /** Carries out the plan for an app. */
 
 import type { Cluster } from '../../cluster/cluster.ts';
+import { markPending } from '../../cluster/pending.ts';
 import type { ImageHost } from '../../images/obtain.ts';
 import { writtenSources } from '../../model/mounts.ts';
 import type { Change } from '../converge/changes.ts';
@@ -49,9 +50,10 @@ export async function applyApp(
     await createVolumes(app, found);
     const targets = plan.targets.map((target) => ({ ...target, spec: next.stamp(target) }));
     const convergence = { targets, changes, balancers, secrets, runsHooks: true };
+    if (history.current) await markPending(found, history.current.number);
     await convergeOrRestore(convergence, history.current, orchestrator, rollout, host);
   }
-  const release = await next.finish(await orchestrator.read(), provenance);
+  const release = await next.finish(await orchestrator.read(), provenance, plan.targets);
   await history.setApp(record);
   return release;
 }

@@ -23,6 +23,7 @@ import { requireRunnable } from './require-runnable.ts';
 import { isStoodIn, removeLeftoverStandIn } from './stand-in.ts';
 import { createdBy, type Step, stepSpecs } from './steps.ts';
 import { withUnavailable } from './unavailable.ts';
+import { undrainPredecessors } from './undrain.ts';
 
 /**
  * Changes a cluster to the desired one.
@@ -34,7 +35,8 @@ export async function reconcile(desired: DesiredCluster, context: DeployContext)
   const { engine, name, containers } = context;
   const wanted = [desired.balancers, desired.services, desired.sidecars].flatMap((each) => [...(each ?? [])]);
   const services = await Promise.all(desired.services.map((each) => withUnavailable(each, context)));
-  const steps = plan(await withEqualImages(containers, wanted, engine), { ...desired, services });
+  const found = await withEqualImages(containers, wanted, engine);
+  const steps = plan(found, { ...desired, services });
   const network = await engine.network(name);
   requireFreeNames(steps, network, context);
   const specs = steps.flatMap(stepSpecs);
@@ -48,6 +50,7 @@ export async function reconcile(desired: DesiredCluster, context: DeployContext)
   if (specs.some(({ published }) => published && acceptsRemoteIpv6(published)))
     await ensureIpv6Network(context);
   if (!network) await engine.createNetwork(name, { [CLUSTER_LABEL]: name });
+  await undrainPredecessors(services, found, context);
   await apply(steps, { ...context, secrets });
   context.progress.print(keptVolumesText(unusedVolumes(containers, (await context.read()).containers)));
   return steps;

@@ -1,4 +1,5 @@
 import type { Cluster } from '../../cluster/cluster.ts';
+import { clearPending } from '../../cluster/pending.ts';
 import type { ImageHost } from '../../images/obtain.ts';
 import { CliError, type CliErrorCode } from '../../model/errors.ts';
 import type { Change } from '../converge/changes.ts';
@@ -67,5 +68,6 @@ async function restore(
     // The release has served before, and there is nothing better to fall back to.
     await converge({ ...restoration, changes }, orchestrator, { ...rollout, watch: 0 }, host);
   }
+  await clearPending(before);
   return [...restoration.notes, `The app runs release ${release.number}.`];
 }

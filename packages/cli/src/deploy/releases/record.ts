@@ -1,15 +1,19 @@
 /** Records the state of a cluster as a release. */
+
 import type { Cluster } from '../../cluster/cluster.ts';
+import { clearPending, pendingRelease } from '../../cluster/pending.ts';
 import { collectSecrets } from '../../cluster/secrets.ts';
 import type { FoundContainer, Spec } from '../../model/container.ts';
 import { differences } from '../../model/differences.ts';
 import { releaseName } from '../../model/release-name.ts';
-import { countOf } from '../converge/changes.ts';
+import { allDependencies, countOf } from '../converge/changes.ts';
 import { runsSource } from '../converge/running-image.ts';
 import {
   containersOf,
+  type Dependency,
   isSameService,
   type ServiceKey,
+  type ServiceTarget,
   serviceContainers,
   serviceKeys,
 } from '../converge/target.ts';
@@ -44,8 +48,9 @@ export class NextRelease {
     const unfinished = releasedContainers(containers).filter((each) => isUnfinished(each, known));
     const hasNodes = containers.some(({ role }) => role === 'backend');
     const { current } = known;
-    if (unfinished.length === 0 && hasNodes && !(current && runsRelease(containers, current, 'backend'))) {
-      await record(cluster, known, last + 1, {});
+    const isWhole = unfinished.length === 0 && !(current && pendingRelease(cluster) === current.number);
+    if (isWhole && hasNodes && !(current && runsRelease(containers, current, 'backend'))) {
+      await record(cluster, known, last + 1, {}, []);
     }
     const highest = Math.max(
       known.releases[0]?.number ?? 0,
@@ -80,14 +85,22 @@ export class NextRelease {
   /**
    * Records the cluster after the deploy, unless it still runs the current release.
    *
+   * @param targets the services of an app file, for their dependencies
    * @returns the release that the cluster runs
    */
-  async finish(cluster: Cluster, provenance: Provenance): Promise<Release> {
+  async finish(
+    cluster: Cluster,
+    provenance: Provenance,
+    targets: readonly ServiceTarget[] = [],
+  ): Promise<Release> {
     const { current } = this.#history;
     const containers = serviceContainers(cluster);
-    if (current && runsRelease(containers, current)) return current;
-    const release = await record(cluster, this.#history, this.#number, provenance);
-    await this.#history.pruneImages(containers.flatMap(({ spec }) => spec?.image ?? []));
+    const isCurrent = current && runsRelease(containers, current);
+    const release = isCurrent
+      ? current
+      : await record(cluster, this.#history, this.#number, provenance, targets);
+    if (pendingRelease(cluster) !== undefined) await clearPending(cluster);
+    if (!isCurrent) await this.#history.pruneImages(containers.flatMap(({ spec }) => spec?.image ?? []));
     return release;
   }
 }
@@ -106,6 +119,7 @@ async function record(
   history: History,
   number: number,
   provenance: Provenance,
+  targets: readonly ServiceTarget[],
 ): Promise<Release> {
   const { current } = history;
   const containers = releasedContainers(serviceContainers(cluster));
@@ -113,11 +127,21 @@ async function record(
     const own = containersOf(key, containers).sort((a, b) => b.createdAt.getTime() - a.createdAt.getTime());
     const [newest] = own;
     if (!newest?.spec) return [];
-    const known = current?.services.find((each) => isSameService(each, key) && isAsReleased(newest, each));
-    if (known) return [{ ...known, count: countOf(own) }];
+    const [known, target] = [
+      current?.services.find((each) => isSameService(each, key)),
+      targets.find((each) => isSameService(each, key)),
+    ];
+    const dependsOn = target ? lastingDependencies(target, targets) : (known?.dependsOn ?? []);
+    if (known && isAsReleased(newest, known)) return [{ ...known, count: countOf(own), dependsOn }];
     const image = await keepSource(newest, newest.spec.image, cluster);
     return [
-      { ...key, count: countOf(own), spec: { release: number, ...newest.spec }, ...(image && { image }) },
+      {
+        ...key,
+        count: countOf(own),
+        dependsOn,
+        spec: { release: number, ...newest.spec },
+        ...(image && { image }),
+      },
     ];
   });
   const services = (await Promise.all(described)).flat();
@@ -138,6 +162,14 @@ async function record(
   };
   await history.add(release);
   return release;
+}
+
+/** A rollback runs no jobs, so the dependencies of a job take its place. */
+function lastingDependencies(target: ServiceTarget, targets: readonly ServiceTarget[]): Dependency[] {
+  const jobs = allDependencies(target, targets).filter(({ spec }) => spec.isJob);
+  return [target, ...jobs]
+    .flatMap(({ dependsOn }) => dependsOn)
+    .filter(({ service }) => !jobs.some((job) => job.service === service));
 }
 
 /**

@@ -4,7 +4,13 @@ import * as v from 'valibot';
 import type { FoundContainer, Spec } from '../../model/container.ts';
 import { differences } from '../../model/differences.ts';
 import { specSchema } from '../../model/labels.ts';
-import { containersOf, isSameService, type ServiceKey, serviceKeys } from '../converge/target.ts';
+import {
+  containersOf,
+  type Dependency,
+  isSameService,
+  type ServiceKey,
+  serviceKeys,
+} from '../converge/target.ts';
 
 export interface ReleasedService extends ServiceKey {
   readonly count: number;
@@ -12,6 +18,8 @@ export interface ReleasedService extends ServiceKey {
   readonly spec: Spec;
   /** The `releaseName` of its image, which stays valid when `spec.image` moves; undefined if the image was gone. */
   readonly image?: string;
+  /** Rollcall 0.1 did not record these. */
+  readonly dependsOn?: readonly Dependency[];
 }
 
 export interface ReleasedFile {
@@ -64,6 +72,7 @@ export const releaseFile: v.GenericSchema<string, Release> = v.pipe(
         role: v.picklist(['backend', 'plain']),
         count: v.number(),
         spec: specSchema,
+        dependsOn: v.exactOptional(v.array(v.object({ service: v.string(), mustBeHealthy: v.boolean() }))),
         image: v.exactOptional(v.string()),
       }),
     ),

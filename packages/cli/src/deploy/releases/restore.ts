@@ -54,7 +54,8 @@ export async function planRestoration(
     for (const holder of holders) kept.delete(holder);
     const existing = containersOf(released, counts);
     const count = existing.length > 0 ? countOf(existing) : released.count;
-    targets.push({ ...(await withImage(released, release, containers, cluster)), count, dependsOn: [] });
+    const { dependsOn = [] } = released;
+    targets.push({ ...(await withImage(released, release, containers, cluster)), count, dependsOn });
   }
   rejectHandovers(targets, containers);
   const staying = serviceKeys([...kept]);
