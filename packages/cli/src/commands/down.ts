@@ -2,7 +2,7 @@ import { allContainers, type Cluster, readCluster } from '../cluster/cluster.ts'
 import { rejectComposeCluster } from '../cluster/compose-guard.ts';
 import { otherClusters } from '../cluster/lookup.ts';
 import { readOverview } from '../cluster/overview/read-overview.ts';
-import { clearPending } from '../cluster/pending.ts';
+import { clearPending, pendingRelease } from '../cluster/pending.ts';
 import { locateCluster } from '../deploy/app/locate.ts';
 import { removeOneOffs } from '../deploy/one-off/remove.ts';
 import type { Orchestrator } from '../deploy/orchestrator.ts';
@@ -61,7 +61,7 @@ export const down = defineCommand({
     await rejectComposeCluster(found);
     const { name, engine } = found;
     const networks = await ownNetworks(engine, name);
-    if (allContainers(found).length === 0 && networks.length === 0) {
+    if (allContainers(found).length === 0 && networks.length === 0 && pendingRelease(found) === undefined) {
       host.stderr.write([`there is no cluster "${name}"`, ...otherClusters(found), ''].join('\n'));
       return;
     }

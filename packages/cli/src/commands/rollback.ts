@@ -7,6 +7,7 @@ import { History } from '../deploy/releases/history.ts';
 import type { Release } from '../deploy/releases/release.ts';
 import { planRestoration } from '../deploy/releases/restore.ts';
 import { rollbackRisks } from '../deploy/risks/deploy.ts';
+import { warnIfUpgradeDue } from '../images/running-builds.ts';
 import { CliError } from '../model/errors.ts';
 import { risksText, rollbackPlanText } from '../output/plan-text.ts';
 import { createPaint } from '../output/text.ts';
@@ -78,6 +79,7 @@ export const rollback = defineCommand({
     }
     await clearPending(found);
     stdout.write(`${found.name} runs release ${release.number}\n`);
+    await warnIfUpgradeDue(await orchestrator.read(), host);
   },
 });
 

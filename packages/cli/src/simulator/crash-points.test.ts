@@ -149,3 +149,12 @@ it('rolls back a database before the nodes that depend on it', async () => {
     expect(simulation.transcript).toMatch(/\$ rollback.*db1 +ready.*s1 +started/s);
   });
 });
+
+it('does not wait for a database that the rollback leaves alone', async () => {
+  const app = APPS['a web app that needs a database'];
+  await simulate(app, async (simulation) => {
+    await simulation.deploy({ ...release(app, '2'), ...release({ web: app.web }, '3') });
+    expect(await simulation.rollback()).toBeUndefined();
+    expect(simulation.transcript).not.toMatch(/\$ rollback.*db/s);
+  });
+});

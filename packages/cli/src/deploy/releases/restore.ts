@@ -5,7 +5,7 @@ import type { FoundContainer } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
 import { volumeSource } from '../../model/mounts.ts';
 import { releaseName } from '../../model/release-name.ts';
-import { countOf, planChanges } from '../converge/changes.ts';
+import { type Change, countOf, isDeployed, planChanges } from '../converge/changes.ts';
 import type { Convergence } from '../converge/converge.ts';
 import { runningImageId, runsSource } from '../converge/running-image.ts';
 import { rejectHandovers } from '../converge/succession.ts';
@@ -62,9 +62,10 @@ export async function planRestoration(
   const obsolete = serviceKeys(containers).filter(
     (key) => ![...targets, ...staying].some((each) => isSameService(each, key)),
   );
+  const changes = planChanges(targets, obsolete, containers);
   return {
-    targets,
-    changes: planChanges(targets, obsolete, containers),
+    targets: targets.map((target) => awaitingOnlyChanges(target, changes)),
+    changes,
     balancers: undefined,
     secrets: new Map(
       Object.entries(release.secrets).map(([version, text]) => [version, Buffer.from(text, 'base64')]),
@@ -77,6 +78,15 @@ export async function planRestoration(
           `${service} has data, so it is not rolled back, although its image is not part of release ${release.number}.`,
       ),
   };
+}
+
+/** The release that is being replaced may be why a database is unhealthy, so a rollback does not wait for that. */
+function awaitingOnlyChanges(target: ServiceTarget, changes: readonly Change[]): ServiceTarget {
+  const dependsOn = target.dependsOn.map(({ service, mustBeHealthy }) => ({
+    service,
+    mustBeHealthy: mustBeHealthy && changes.some((each) => each.service === service && isDeployed(each)),
+  }));
+  return { ...target, dependsOn };
 }
 
 /** The service may have been renamed since. */

@@ -21,6 +21,7 @@ it.each([
   ['IPv6 for a public route', [balancer({ bind: '0.0.0.0' })], [balancer()], []],
   ['a database in a new cluster', [], [db('')], [DB]],
   ['a port that was private', [db('10.0.0.1')], [db('')], [DB]],
+  ['IPv6 for a database', [db('0.0.0.0')], [db('')], [DB]],
   ['a new TCP route', [balancer()], [balancer({ tcp: { 6379: 6379 } })], ["the balancer's port 6379"]],
   ['a public dashboard', [], [balancer({ statsBind: '0.0.0.0' })], ["the dashboard's port 1936"]],
 ])('%s', (_, before, after, texts) => {

@@ -1,4 +1,5 @@
 /** The ports that a change opens to other machines. */
+import { isIPv6 } from 'node:net';
 import { type Spec, statsAddress } from '../../model/container.ts';
 import { DUAL_STACK, isLoopback } from '../../model/networks.ts';
 import { hostPorts } from '../../model/port-holders.ts';
@@ -7,6 +8,7 @@ import { type Risk, riskyChanges } from './risk.ts';
 interface Exposure {
   readonly what: string;
   readonly address: string;
+  readonly isRoute?: boolean;
 }
 
 /** The routes of a new cluster are the purpose of its deploy, so only its other ports count. */
@@ -35,11 +37,13 @@ function exposures({ service, extras, published }: Spec, withRoutes: boolean): E
   }
   const routes = withRoutes ? hostPorts(published).filter(({ port }) => port !== published.stats) : [];
   return [
-    ...routes.map(({ port, address }) => ({ what: `the balancer's port ${port}`, address })),
+    ...routes.map(({ port, address }) => ({ what: `the balancer's port ${port}`, address, isRoute: true })),
     { what: `the dashboard's port ${published.stats}`, address: statsAddress(published) },
   ];
 }
 
-function covers(old: Exposure, { what, address }: Exposure): boolean {
-  return old.what === what && [address, DUAL_STACK, '0.0.0.0', '::'].includes(old.address);
+function covers(old: Exposure, { what, address, isRoute }: Exposure): boolean {
+  // `bind: all` follows the server's support for IPv6, without a change to the file.
+  const wildcard = address === DUAL_STACK && !isRoute ? DUAL_STACK : isIPv6(address) ? '::' : '0.0.0.0';
+  return old.what === what && [address, wildcard, DUAL_STACK].includes(old.address);
 }
