@@ -35,7 +35,7 @@ async function remedyFor(
   if (compose) return manual(`update ${image}, then run \`rollcall deploy --compose\``);
   if (isByHand) return manual(`update ${image}, then recreate the container`);
   if (!spec || ownName(image) !== undefined || !(await engine.hasRuntime(image)))
-    return failure('check `rollcall ps`');
+    return failure(`check that they respond and that the engine has ${image}`);
   if (await isWrapped(engine, imageId, (await engine.finishedImage(imageId))?.config.Labels))
     return failure(`create ${image} again from its original with \`rollcall wrap\``);
   if (spec.isFromFile)

@@ -9,7 +9,7 @@ import { CliError } from '../model/errors.ts';
 import type { LocalImage } from '../model/image-config.ts';
 import { recordedProgress } from '../model/test-progress.ts';
 import { VERSION } from '../model/version.ts';
-import { obtainImage, ownImage } from './obtain.ts';
+import { obtainImage, ownBaseImage, ownImage } from './obtain.ts';
 
 afterEach(() => vi.unstubAllEnvs());
 
@@ -104,6 +104,13 @@ describe('an image of Rollcall', () => {
     const lock = { imageId: 'old', labels: { 'rollcall.lock': '{}' } };
     const { engine } = engineWith({ [webapp]: image('old', '0.0.1') }, { [published]: image('new') }, [lock]);
     expect(await ownImage(engine, webapp, host)).toBe('new');
+  });
+
+  it('of another version is reported when a build uses it', async () => {
+    const { engine } = engineWith({ [webapp]: image('old', '0.0.1') }, {}, [{ imageId: 'old' }]);
+    const progress = recordedProgress();
+    await ownBaseImage(engine, webapp, { progress });
+    expect(progress.lines.join('')).toContain('the outdated rollcall/webapp 0.0.1 at unix:///fake');
   });
 
   it('of another version is used where no other can be had', async () => {

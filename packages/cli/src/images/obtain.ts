@@ -50,6 +50,19 @@ export async function ownImage(engine: Engine, image: string, host: ImageHost): 
   });
 }
 
+/** Like `ownImage`, but warns about an outdated image: upgrading a server does not replace it on the builder. */
+export async function ownBaseImage(builder: Engine, image: string, host: ImageHost): Promise<void> {
+  await ownImage(builder, image, host);
+  const name = ownName(image) ?? image;
+  const found = buildOf(name, await builder.finishedImage(image));
+  const wanted = await wantedBuild(name, host);
+  if (!found || isCurrent(found, wanted) || isNewer(found, wanted)) return;
+  host.progress.warn(
+    `the build uses the outdated ${image} ${buildText(found)} at ${builder.host}. ` +
+      'Upgrade or remove the clusters on that engine, including stopped ones, and deploy again.',
+  );
+}
+
 /**
  * Ensures that the image's name refers to a build of this command's sources. It is pulled from ROLLCALL_REGISTRY,
  * sent from the engine that `docker` uses, or built from the bundled sources. Existing containers keep their image.

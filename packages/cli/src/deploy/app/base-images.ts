@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import * as v from 'valibot';
 import type { Engine } from '../../engine/engine.ts';
-import { type ImageHost, ownImage } from '../../images/obtain.ts';
+import { type ImageHost, ownBaseImage } from '../../images/obtain.ts';
 import { ownName } from '../../images/own-images.ts';
 import { CliError } from '../../model/errors.ts';
 import { isOwnRepository } from '../../model/image-name.ts';
@@ -92,7 +92,7 @@ export async function requireBaseImages(
         advice: ['Rollcall does not publish its images there.', advice],
       });
     if (section['pull']) throw rejection('Remove `pull` from the `build` section.');
-    if (ownName(base) !== undefined) await ownImage(builder, base, host);
+    if (ownName(base) !== undefined) await ownBaseImage(builder, base, host);
     else if (/\$|[/:]$/.test(base) || (await builder.imageId(base)) === undefined)
       throw rejection('Write the name without a tag, a digest or a variable.');
     const present = (await builder.imageContent(base))?.architecture;

@@ -5,6 +5,7 @@ import { ownName, TITLE } from '../../images/own-images.ts';
 import { requireNodeImage } from '../../images/require-image.ts';
 import { MADE_FROM, mayHaveForeignRuntime, nodeImage, RUNTIME_IMAGE } from '../../images/wrap/node-image.ts';
 import { type DesiredContainer, type FoundContainer, isLive } from '../../model/container.ts';
+import { CliError } from '../../model/errors.ts';
 import { regularBalancers, serviceNames } from '../../model/nodes.ts';
 import type { Pacing } from '../reconcile/batches.ts';
 import type { DesiredCluster } from '../reconcile/plan.ts';
@@ -25,9 +26,15 @@ export async function upgradedCluster(
   for (const image of await usedOwnImages(containers, engine)) await obtainImage(engine, image, host);
   const services = serviceNames(containers).map(async (service): Promise<DesiredNodes[]> => {
     const desired = desiredNodes(service, {}, containers);
-    const imageId = await nodeImage(engine, desired.spec, host);
+    const imageId = await nodeImage(engine, desired.spec, host).catch((error: unknown) => {
+      if (!(error instanceof CliError && error.code === 'IMAGE_ABSENT')) throw error;
+      host.progress.warn(
+        `${service} is skipped, because ${error.message}. Deploy it again, and then upgrade.`,
+      );
+      return undefined;
+    });
     // It could not be wrapped again, so the service stays as it is.
-    if (await mayHaveForeignRuntime(engine, imageId)) return [];
+    if (imageId === undefined || (await mayHaveForeignRuntime(engine, imageId))) return [];
     return [{ ...desired, imageId, replace: true, ...rollout }];
   });
   const found = regularBalancers(containers);

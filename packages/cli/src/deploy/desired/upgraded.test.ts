@@ -1,0 +1,26 @@
+import { expect, it } from 'vitest';
+import type { Engine } from '../../engine/engine.ts';
+import { CliError } from '../../model/errors.ts';
+import { foundContainer } from '../../model/test-containers.ts';
+import { recordedProgress } from '../../model/test-progress.ts';
+import { upgradedCluster } from './upgraded.ts';
+
+it('a service whose image is gone does not keep the others from being upgraded', async () => {
+  const engine: Partial<Engine> = {
+    finishedImage: async () => undefined,
+    hasRuntime: async () => true,
+    imageId: async (name) => (name === 'shop' ? 'new' : undefined),
+    pullImage: () => Promise.reject(new CliError('ENGINE_FAILED', 'not found')),
+  };
+  const containers = ['gone', 'shop'].map((service) =>
+    foundContainer(`${service}1`, { service, spec: { image: service, service, env: {} } }),
+  );
+  const progress = recordedProgress();
+  const { services } = await upgradedCluster(
+    { name: 'app', engine: engine as Engine, containers },
+    {},
+    { progress },
+  );
+  expect(services).toMatchObject([{ service: 'shop', imageId: 'new' }]);
+  expect(progress.lines.join('')).toContain('gone is skipped');
+});
