@@ -190,13 +190,13 @@ test('down --volumes in a subdirectory deletes nothing without the name of the a
   const line = 'cd src && rollcall down --volumes';
   await rejected('NOT_CONFIRMED', () => run(line));
   const output = await rejected('NOT_CONFIRMED', () => onTerminal(line, 'y'));
-  expect(output).toContain(`! the volume shop_data (${DATA} of db1) is deleted with all its data`);
+  expect(output).toContain(`! the volume shop_data (${DATA} of db1) will be deleted with all its data`);
   expect(output).toContain("at ssh://server, type the app's name (shop)");
 });
 
 test('after down, the data is still guarded, and the releases with their secrets are gone', async () => {
   expect(await onTerminal('rollcall down', 'y')).toMatch(
-    /! the history of 2 releases is deleted.*shop is down.*exit 0/s,
+    /! the history of 2 releases will be deleted.*shop is down.*exit 0/s,
   );
   const stored = await server.shell('cat /var/lib/docker/volumes/rollcall.releases.shop/_data/*');
   expect(stored).not.toMatch(/secret|token/);
@@ -210,7 +210,7 @@ test('--yes lifts the protection, after which a script gets a warning', async ()
   expect(await succeed(`${DEPLOY} --yes`)).toContain('! shop is no longer protected');
   expect(await orders()).toBe('300');
   expect(await succeed('rollcall down --service reports')).toContain(
-    'Warning: reports is stopped and removed.',
+    'Warning: reports will be stopped and removed.',
   );
 });
 

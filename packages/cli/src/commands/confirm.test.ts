@@ -34,7 +34,7 @@ async function outcome(
     host,
   ).then(
     () => 'continues',
-    (error) => error.code,
+    (error) => error.code ?? error.message,
   );
   return { code, text };
 }
@@ -45,7 +45,7 @@ it.each([
   ['change', { typed: '\n' }, 'NOT_CONFIRMED'],
   ['change', { typed: 'yesterday\n' }, 'NOT_CONFIRMED'],
   ['change', { typed: '' }, 'NOT_CONFIRMED'],
-  ['change', { signal: AbortSignal.abort() }, 'NOT_CONFIRMED'],
+  ['change', { signal: AbortSignal.abort() }, 'nothing was changed'],
   ['change', { isTTY: false, typed: 'y\n', isProtected: true }, 'NOT_CONFIRMED'],
   ['deletion', { typed: 'y\n' }, 'NOT_CONFIRMED'],
   ['deletion', { typed: 'shop\n' }, 'continues'],

@@ -1,4 +1,5 @@
 /** Every command passes its destructive or surprising steps through here before it changes anything. */
+
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
@@ -9,6 +10,7 @@ import type { History } from '../deploy/releases/history.ts';
 import type { Risk } from '../deploy/risks/risk.ts';
 import { readOwnership, takeoverRisk } from '../deploy/risks/source.ts';
 import { CliError } from '../model/errors.ts';
+import { Interruption } from '../model/interruption.ts';
 import { risksText } from '../output/plan-text.ts';
 import { createPaint } from '../output/text.ts';
 import type { CommandHost } from './parser/command.ts';
@@ -39,7 +41,8 @@ export async function confirm(risks: readonly Risk[], guard: Guard, host: Prompt
     throw new CliError('APP_TAKEN', takeover.text, {
       advice: [
         'Nothing was changed. For a separate app, set another `name` in the Compose file.',
-        'If it is the same app, run `git fetch` (with --unshallow in a shallow clone) and try again, or pass --yes.',
+        'If it is the same app, run `git fetch` (with --unshallow in a shallow clone) and try again.',
+        'With --yes, the command changes or removes that app regardless of its owner.',
       ],
     });
   }
@@ -81,6 +84,7 @@ async function prompt(
   const line = await readLine(input, signal);
   if (line === undefined) progress.print('\n');
   else if (deletes ? line === name : /^y(es)?$/i.test(line)) return;
+  if (signal.aborted) throw new Interruption('nothing was changed');
   throw new CliError('NOT_CONFIRMED', 'the steps were not confirmed', { advice: 'Nothing was changed.' });
 }
 

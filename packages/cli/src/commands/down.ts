@@ -10,7 +10,7 @@ import { removeUnusedHolders } from '../deploy/ports/holders.ts';
 import { disconnectApps } from '../deploy/reconcile/sidecars.ts';
 import { History } from '../deploy/releases/history.ts';
 import { writtenMounts } from '../deploy/risks/data.ts';
-import { downRisks } from '../deploy/risks/down.ts';
+import { downRisks, type Teardown } from '../deploy/risks/down.ts';
 import {
   externalVolumes,
   type KeptVolume,
@@ -66,9 +66,10 @@ export const down = defineCommand({
       return;
     }
     const history = await History.read(found);
-    const risks = downRisks({ service, deletesVolumes: volumes, releases: history.releases.length }, found);
+    const teardown = { service, deletesVolumes: volumes, releases: history.releases.length };
+    const risks = downRisks(teardown, found);
     await confirmAt(location, risks, { cluster: found, history, yes: values.yes }, host);
-    if (!volumes) await recordLeftData(service, found, history);
+    await recordLeftData(teardown, found, history);
     if (!engine.isLocal) host.progress.print(`Removing ${service ?? name} at ${engine.host}\n`);
     try {
       if (service === undefined) {
@@ -95,13 +96,20 @@ async function removeContainers(found: Cluster, host: CommandHost): Promise<void
 }
 
 /** Lets the next deploy notice that a service does not return to its volumes. */
-async function recordLeftData(only: string | undefined, found: Cluster, history: History): Promise<void> {
+async function recordLeftData(
+  { service: only, deletesVolumes }: Teardown,
+  found: Cluster,
+  history: History,
+): Promise<void> {
   const removed = allContainers(found).filter(
     ({ service, spec }) => spec?.isFromFile && !spec.isJob && (only === undefined || service === only),
   );
-  const volumes = removed.flatMap(({ service = '', ...container }) =>
-    writtenMounts([container]).flatMap((mount) => (mount.type === 'volume' ? [{ ...mount, service }] : [])),
-  );
+  const external = externalVolumes(removed);
+  const volumes = removed
+    .flatMap(({ service = '', ...container }) =>
+      writtenMounts([container]).map((mount) => ({ ...mount, service })),
+    )
+    .filter(({ type, source }) => type === 'volume' && (!deletesVolumes || external.includes(source)));
   const { app } = history;
   if (volumes.length > 0) await history.setApp({ ...app, left: [...(app.left ?? []), ...volumes] });
 }

@@ -41,6 +41,10 @@ export function mountPath(path: string): string {
   return posix.resolve('/', path);
 }
 
+export function isBelow(path: string, directory: string): boolean {
+  return path.startsWith(`${directory}/`);
+}
+
 /** Returns the distinct volumes of the containers. */
 export function distinctVolumes(containers: readonly { readonly mounts: readonly Mount[] }[]): Mount[] {
   const volumes = containers.flatMap(({ mounts }) => mounts).filter(({ type }) => type === 'volume');

@@ -1,4 +1,5 @@
 /** Plain containers run their image as it is. There is never more than one running for a service. */
+
 import { allContainers } from '../../cluster/cluster.ts';
 import { withEqualImage } from '../../images/retention/equal-images.ts';
 import { type DesiredContainer, type FoundContainer, isLive } from '../../model/container.ts';
@@ -9,6 +10,7 @@ import { defaultPrefix, freeNames } from '../../model/names.ts';
 import type { DeployContext } from '../context.ts';
 import { followToExit } from '../follow-to-exit.ts';
 import { create, remove, retire, start, stop } from '../reconcile/lifecycle.ts';
+import { nestedVolumeWarnings } from '../volumes/nested.ts';
 import { untilPlainReady } from './ready.ts';
 
 export interface DesiredPlain extends Pick<DesiredContainer, 'spec' | 'imageId'> {
@@ -40,6 +42,8 @@ export async function reconcilePlain(desired: DesiredPlain, context: DeployConte
   const current = found.find((each) => differences(each, desired).length === 0);
   const old = found.filter((each) => each !== current);
   const container = current ?? (await createSuccessor(desired, old, context));
+  if (found.length === 0)
+    for (const warning of nestedVolumeWarnings(container)) context.progress.warn(warning);
   try {
     for (const each of old) if (await retire(each, context)) context.progress.done(each.node, 'stopped');
     await start(container, context);

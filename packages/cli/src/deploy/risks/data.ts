@@ -2,7 +2,14 @@
 
 import type { FoundContainer, Spec } from '../../model/container.ts';
 import { repositoryName } from '../../model/image-name.ts';
-import { isAnonymous, isReadOnlyVolume, type Mount, mountPath, volumeSource } from '../../model/mounts.ts';
+import {
+  isAnonymous,
+  isBelow,
+  isReadOnlyVolume,
+  type Mount,
+  mountPath,
+  volumeSource,
+} from '../../model/mounts.ts';
 
 /** A mount that a service will have. An anonymous volume has no source yet. */
 export interface PlannedMount extends Pick<Mount, 'path' | 'isWritable'> {
@@ -73,10 +80,6 @@ export function hiddenData({ service, before, after, inherits, empty }: DataChan
     if (!moved) return [`${service} leaves ${name} at ${old.path}`];
     return [`${service} mounts ${name} at ${moved.path} instead of ${old.path}, and may not find its data`];
   });
-}
-
-function isBelow(path: string, directory: string): boolean {
-  return path.startsWith(`${directory}/`);
 }
 
 export function mountName(mount: Mount): string {

@@ -24,20 +24,20 @@ export function downRisks({ service, deletesVolumes, releases }: Teardown, clust
     all.filter((each) => !removed.includes(each)),
   ).filter(({ source }) => !external.includes(source));
   const deletions = (deletesVolumes ? unused : []).map(
-    (volume): Risk => ({ kind: 'deletion', text: `${volumeText(volume)} is deleted with all its data` }),
+    (volume): Risk => ({ kind: 'deletion', text: `${volumeText(volume)} will be deleted with all its data` }),
   );
   if (cluster.engine.isLocal && !cluster.hasAppFile && !all.some(({ spec }) => spec?.isFromFile))
     return deletions;
   const services = [...new Set(removed.flatMap((each) => each.service ?? []))];
   const detached = deletesVolumes ? [] : unused.filter(isAnonymous);
-  const history = `the history of ${counted(releases, 'release')} is deleted with its images, so you cannot roll back`;
+  const history = `the history of ${counted(releases, 'release')} will be deleted with its images, so you cannot roll back`;
   return [
     ...riskyChanges([
-      ...(services.length > 0
-        ? [`${abbreviate(services)} ${services.length > 1 ? 'are' : 'is'} stopped and removed`]
-        : []),
+      ...(services.length > 0 ? [`${abbreviate(services)} will be stopped and removed`] : []),
       ...(service === undefined && releases > 0 ? [history] : []),
-      ...detached.map((volume) => `${volumeText(volume)} is kept, but the next deploy does not mount it`),
+      ...detached.map(
+        (volume) => `${volumeText(volume)} will be kept, but the next deploy will not mount it`,
+      ),
     ]),
     ...deletions,
   ];

@@ -33,7 +33,7 @@ export function keptVolumesText(volumes: readonly KeptVolume[]): string {
   if (volumes.length === 0) return '';
   const lines = volumes.map(({ source, path, nodes }) => `  ${source}  ${path} of ${nodes.join(', ')}\n`);
   const reuse = volumes.some(isAnonymous)
-    ? 'To reuse an anonymous volume, mount it with `-v NAME:PATH`. '
+    ? 'To reuse an anonymous volume, mount it with `-v NAME:PATH`, or as an external volume in a Compose file. '
     : '';
   return `These volumes are kept:\n${lines.join('')}${reuse}To delete a volume, run \`docker volume rm NAME\`.\n`;
 }
