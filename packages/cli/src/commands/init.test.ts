@@ -248,6 +248,7 @@ it.each([
   ['image: tool, ports: [127.0.0.1:80:80]', 'image: shop, ports: [8000:81]', 81],
   ['build: ., ports: [3000:3000]', 'image: nginx, ports: [8000:80], depends_on: [other]', 80],
   ["build: a, ports: ['${BIND:-127.0.0.1:8000}:3000']", "build: b, ports: ['${MAP:-8001:81}']", 81],
+  ['build: ., ports: [9000:9000]', 'image: nginx, ports: [8000:80]', 80],
   ['image: search, ports: [7700:7700]', 'build: ., expose: [81]', 81],
   ['image: redis', 'build: ., ports: [53:53/udp, 127.0.0.1:9229:9229, "8000:${P:-81}"]', '${P:-81}'],
   ['image: redis', 'image: shop, ports: [8000-8001:81-82]', 81],
@@ -255,6 +256,17 @@ it.each([
   await write('compose.yaml', `services:\n  other: { ${other} }\n  site: { ${site} }\n`);
   await init(...HOST);
   expect(readData(await read())).toHaveProperty('services.site.x-rollcall', { route: '/', port });
+});
+
+it('finds the site by an enabled profile, and by a port in the override file', async () => {
+  await write('.env', 'export COMPOSE_PROFILES=db,site\n');
+  await write(
+    'compose.yaml',
+    'services:\n  docs: { build: a, profiles: [docs], ports: [80:80] }\n  site: { image: b, profiles: [site] }',
+  );
+  await write('compose.override.yaml', 'services: { site: { ports: [8000:81] } }');
+  await init(...HOST);
+  expect(readData(await read())).toHaveProperty('services.site.x-rollcall', { route: '/', port: 81 });
 });
 
 const WEB = 'services:\n  web:\n    build: .\n';
@@ -275,6 +287,7 @@ it.each([
   ['services: { db: { image: mysql, ports: [3306] } }', [], 'Choose one with --service: db.'],
   ['services: { ui: { image: adminer, ports: [80:8080] } }', HOST, 'Choose one with --service: ui.'],
   [`${SITE}  db: { image: redis, ports: [&port 1], expose: [*port] }`, HOST, 'db.ports: 1 -> 127.0.0.1::1'],
+  [`${SITE}  admin: { build: ., ports: [127.0.0.1:81:81] }`, HOST, '--service admin or --service web'],
   [BEFORE, ['--service', 'job'], 'did you mean'],
   [BEFORE, ['--https'], '--https requires a route with a host name'],
 ])('leaves %j untouched with %j', async (before, words, message) => {

@@ -12,12 +12,14 @@ const DATA_STORE =
   /(^|\/)(postgres|postgresql|postgis|pgvector|timescaledb|mysql|mysql-server|mariadb|mongo|mongodb|redis|redismod|redis-stack|valkey|memcached|rabbitmq|elasticsearch|opensearch|mssql\/server|azure-sql-edge|minio|clickhouse-server|kafka|redpanda|zookeeper)([:@]|$)/;
 /** These give access to data or to the host, often without a password, so they only get a route with --service. */
 const ADMIN_TOOL =
-  /(^|[/_-])(adminer|phpmyadmin|pgadmin4?|pgweb|cloudbeaver|mongo-express|redis-commander|redisinsight|kibana|kafka-ui|kafdrop|flower|mailhog|mailpit|mailcatcher|maildev|smtp4dev|portainer|dozzle|cadvisor|prometheus|jaegertracing|localstack|selenium)([/:@_-]|$)/;
+  /(^|[/_-])(adminer|phpmyadmin|pgadmin4?|pgweb|cloudbeaver|mongo-express|redis-commander|redisinsight|kibana|logstash|kafka-ui|kafdrop|flower|mailhog|mailpit|mailcatcher|maildev|smtp4dev|portainer|dozzle|cadvisor|prometheus|jaegertracing|localstack|selenium)([/:@_-]|$)/;
 const PROXY = /(^|\/)(nginx|nginx-unprivileged|openresty|caddy|httpd|haproxy|varnish|envoy)([:@]|$)/;
 const WEB_PORTS = ['80', '443'];
 
 export interface Service extends ComposeService {
   readonly name: string;
+  /** It has no profiles, or one that is in COMPOSE_PROFILES. */
+  readonly isEnabled: boolean;
   /** The entries of `ports` in all files. */
   readonly mappings: readonly PortMapping[];
   /** The entries of `expose`. */
@@ -54,7 +56,10 @@ export function chooseNodes(
 ): [NodeChoice, ...NodeChoice[]] {
   const nodes = services.filter((each) => each['x-rollcall']);
   const candidates = nodes.length > 0 ? nodes : services.filter((each) => mayBeNode(each, services));
-  const main = given.service === undefined ? guessMain(candidates, services) : named(given.service, services);
+  const main =
+    given.service === undefined
+      ? guessMain(candidates, services, isForServer)
+      : named(given.service, services);
   if (main['x-rollcall']) return [{ name: main.name, route: given.route, port: given.port }];
   const port = given.port ?? knownPort(main);
   const others = nodes.length > 0 ? [] : candidates.filter((each) => each !== main && each.build);
@@ -80,19 +85,19 @@ function named(name: string, services: readonly Service[]): Service {
 }
 
 export function mayBeNode(service: Service, all: readonly Service[]): boolean {
-  const { name, profiles = [] } = service;
+  const { name, isEnabled } = service;
   const isJob = all.some(
     ({ depends_on }) => depends_on?.[name]?.condition === 'service_completed_successfully',
   );
   const isDataStore = DATA_STORE.test(baseImage(service));
-  return !isJob && !isDataStore && profiles.length === 0;
+  return !isJob && !isDataStore && isEnabled;
 }
 
 function baseImage({ dockerfile, image = '' }: Service): string {
   return dockerfile?.baseImage ?? image;
 }
 
-function guessMain(candidates: readonly Service[], all: readonly Service[]): Service {
+function guessMain(candidates: readonly Service[], all: readonly Service[], isForServer: boolean): Service {
   const isAdminTool = (each: Service) => ADMIN_TOOL.test(each.name) || ADMIN_TOOL.test(baseImage(each));
   const apps = all.filter((each) => each['x-rollcall']?.route || !isAdminTool(each));
   const isPublished = (each: Service) => mainMapping(each) !== undefined;
@@ -104,9 +109,9 @@ function guessMain(candidates: readonly Service[], all: readonly Service[]): Ser
     (each) => each['x-rollcall']?.route && !each['x-rollcall'].route.startsWith('tcp:'),
     (each) => hasWebPort(each) && isOpen(each),
     (each) => isProxy(each) && apps.some((app) => candidates.includes(app) && isDependency(app, [each])),
+    (each) => isProxy(each) && isOpen(each) && isInFront(each),
     (each) => each.build && isOpen(each) && isInFront(each),
     (each) => each.build && isOpen(each),
-    (each) => isProxy(each) && isOpen(each),
     (each) => hasWebPort(each) && (each.build || isProxy(each)),
     (each) => each.build && isPublished(each) && isInFront(each),
     (each) => each.build && isPublished(each),
@@ -120,6 +125,16 @@ function guessMain(candidates: readonly Service[], all: readonly Service[]): Ser
     .filter((each) => apps.includes(each) || (each['x-rollcall'] && candidates.length === 1))
     .sort((one, other) => Number(isOpen(other)) - Number(isOpen(one)));
   const [main] = criteria.flatMap((criterion) => eligible.filter(criterion));
+  const rival = eligible.find(isOpen);
+  if (isForServer && main && restrictedAddress(main) && rival) {
+    throw new CliError(
+      'USAGE',
+      `${main.name} looks like the web app, but is published only on ${restrictedAddress(main)}, unlike ${rival.name}`,
+      {
+        advice: `Choose the one that becomes public: --service ${main.name} or --service ${rival.name}.`,
+      },
+    );
+  }
   if (main) return main;
   throw new CliError('USAGE', 'no service in the Compose file looks like a web app', {
     advice: `Choose one with --service: ${all.map(({ name }) => name).join(', ')}.`,

@@ -109,13 +109,15 @@ async function readServices(
   variables: Variables,
   directory: string,
 ): Promise<(Service & { dockerfile: BuildFacts | undefined })[]> {
+  const enabled = variables['COMPOSE_PROFILES']?.split(',').map((each) => each.trim()) ?? [];
   const reading = Object.entries(main.services).map(async ([name, service]) => {
     const read = (key: 'ports' | 'expose') =>
       [main, ...overrides]
         .flatMap(({ services }) => services[name]?.[key] ?? [])
         .map((entry) => readPort(entry, variables));
     const dockerfile = service.build && (await readBuild(service.build, directory));
-    return { ...service, name, mappings: read('ports'), exposed: read('expose'), dockerfile };
+    const isEnabled = !service.profiles?.length || service.profiles.some((each) => enabled.includes(each));
+    return { ...service, name, isEnabled, mappings: read('ports'), exposed: read('expose'), dockerfile };
   });
   return await Promise.all(reading);
 }
