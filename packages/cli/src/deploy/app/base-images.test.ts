@@ -14,6 +14,8 @@ it.each([
   [`ARG REGISTRY=example.com/\nFROM \${REGISTRY}rollcall/webapp`, []],
   [`FROM \${BASE:-rollcall/webapp}`, ['rollcall/webapp']],
   ['ARG OWNER=rollcall NAME=webapp\nFROM $OWNER/$NAME', ['rollcall/webapp']],
+  [`FROM \${A:-\${B:-rollcall}}/webapp`, ['rollcall/webapp']],
+  [`ARG PREFIX=rollcall/\nFROM \${PREFIX}webapp`, ['rollcall/webapp']],
   ['ARG DATA=rollcall/app/data', []],
   ['ARG BASE="rollcall/static"\nFROM $BASE', ['rollcall/static']],
   [

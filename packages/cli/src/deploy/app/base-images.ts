@@ -26,15 +26,22 @@ const VARIABLE = /\$+(?:(\w+)|\{(\w+)(?::?([-+])([^{}]*))?\})/g;
 
 type Section = Readonly<Record<string, unknown>>;
 
+export interface ServiceBuild {
+  readonly service: string;
+  readonly section: Section;
+  readonly architecture: string;
+}
+
 interface Reference {
   readonly image: string;
   /** The platforms that the build requests it for, apart from the service's. */
   readonly platforms: readonly string[];
 }
 
-/** @param build a `build` section as Compose has resolved it */
-export async function ownBaseImages(build: Section): Promise<string[]> {
-  return [...new Set((await ownReferences(build)).map(({ image }) => image))];
+/** @param builds `build` sections as Compose has resolved them */
+export async function ownBaseImages(...builds: Section[]): Promise<string[]> {
+  const references = await Promise.all(builds.map(ownReferences));
+  return [...new Set(references.flat().map(({ image }) => image))];
 }
 
 async function ownReferences(build: Section): Promise<Reference[]> {
@@ -45,7 +52,9 @@ async function ownReferences(build: Section): Promise<Reference[]> {
   const contexts = Object.values(section.additional_contexts).map(
     (source) => /^docker-image:\/\/(.*)/.exec(source ?? '')?.[1],
   );
-  const given = [...Object.values(args), ...contexts].map((image) => ({ image: image ?? '', platforms: [] }));
+  const given = [...Object.values(args), ...contexts]
+    .filter((value) => !value?.endsWith('/'))
+    .map((image) => ({ image: image ?? '', platforms: [] }));
   return [...referencesIn(text, args), ...given]
     .map((each) => ({
       image: each.image.replace(/^(?:localhost|(?:index\.)?docker\.io)\/|:latest$/g, ''),
@@ -57,11 +66,13 @@ async function ownReferences(build: Section): Promise<Reference[]> {
 /** Returns everything that may be an image. That includes the value of each ARG, however it is used. */
 function* referencesIn(dockerfile: string, args: v.InferOutput<typeof strings>): Generator<Reference> {
   const variables = new Map<string, string>();
-  const expand = (word: string) =>
+  const expandInnermost = (word: string) =>
     word.replace(VARIABLE, (_, bare, braced, operator, other = '') => {
       const value = variables.get(bare ?? braced) ?? '';
       return operator === '+' ? value && other : value || other;
     });
+  // One pass for each variable, because they can be nested.
+  const expand = (word: string) => [...word.matchAll(/\$/g)].reduce(expandInnermost, word);
   const continuation = /^\s*#\s*escape\s*=\s*`/im.test(dockerfile) ? /`\s*\n/g : /\\\s*\n/g;
   const text = dockerfile.replace(/^\s*#.*$|["']/gm, '').replace(continuation, '');
   for (const line of text.split('\n')) {
@@ -69,7 +80,7 @@ function* referencesIn(dockerfile: string, args: v.InferOutput<typeof strings>):
     for (const [, name = '', fallback = ''] of declarations.matchAll(/(\w+)(?:=(\S*))?/g)) {
       const value = args[name] ?? expand(fallback);
       if (value) variables.set(name, value);
-      yield { image: value, platforms: [] };
+      if (!value.endsWith('/')) yield { image: value, platforms: [] };
     }
     for (const [, options = '', image = ''] of line.matchAll(REFERENCE))
       yield { image: expand(image), platforms: expand(options).match(/(?<=--platform=)\S+/g) ?? [] };
@@ -82,7 +93,7 @@ function* referencesIn(dockerfile: string, args: v.InferOutput<typeof strings>):
  * @throws CliError `BUILD_FAILED`, `IMAGE_ABSENT`
  */
 export async function requireBaseImages(
-  { service, section, architecture }: { service: string; section: Section; architecture: string },
+  { service, section, architecture }: ServiceBuild,
   builder: Engine,
   host: ImageHost,
 ): Promise<void> {

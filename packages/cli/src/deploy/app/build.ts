@@ -7,6 +7,7 @@ import type { LocalImage } from '../../model/image-config.ts';
 import type { Compose } from '../compose/program.ts';
 import { ownBaseImages, requireBaseImages } from './base-images.ts';
 import { BuildOutput } from './build-output.ts';
+import { withLinkedBuilds } from './linked-builds.ts';
 
 /** A cached build is over before this. */
 const QUIET_MS = 3000;
@@ -45,10 +46,11 @@ export interface BuiltImage extends LocalImage {
 /** @throws CliError `BUILD_FAILED`, `IMAGE_ABSENT` */
 export async function buildImage(build: Build, site: BuildSite, host: ImageHost): Promise<BuiltImage> {
   const { local, engine } = site;
-  const bases = await ownBaseImages(build.section);
+  const builds = await withLinkedBuilds(build, site.compose, site.name);
+  const bases = await ownBaseImages(...builds.map(({ section }) => section));
   const compose = bases.length > 0 ? site.compose.withEngineBuilder() : site.compose;
   const buildOn = async (builder: Engine) => {
-    await requireBaseImages(build, builder, host);
+    for (const each of builds) await requireBaseImages(each, builder, host);
     return await runBuild(builder, build, { ...site, compose }, host);
   };
   if (!local) return await buildOn(engine);

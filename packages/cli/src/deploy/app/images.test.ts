@@ -40,7 +40,12 @@ async function prepare(
   const [local, server] = [fakeEngine('local', onLocal, wasPulled), fakeEngine('server', onServer)];
   local.architecture = async () => localArchitecture;
   const build = vi.fn(async () => void Object.assign(onLocal, { [IMAGE]: 'new' }));
-  const compose: Compose = { build, withEngineBuilder: () => compose } as unknown as Compose;
+  const services = {
+    parent: { build: { additional_contexts: { base: 'service:base' } } },
+    base: { build: { dockerfile_inline: 'FROM rollcall/webapp:1.0' } },
+  };
+  const run = async () => JSON.stringify({ name: 'shop', services });
+  const compose: Compose = { build, run, withEngineBuilder: () => compose } as unknown as Compose;
   const source = {
     service: 'web',
     image: IMAGE,
@@ -104,6 +109,7 @@ it.each([
   { dockerfile_inline: 'FROM rollcall/webapp:1.0' },
   { dockerfile_inline: 'FROM docker.io/rollcall/webapp@sha256:1' },
   { dockerfile_inline: 'FROM rollcall/$NAME' },
+  { dockerfile_inline: 'FROM parent', additional_contexts: { parent: 'service:parent' } },
   { dockerfile_inline: 'FROM rollcall-release/shop:1' },
   { dockerfile_inline: 'FROM --platform=linux/arm64 rollcall/debian:trixie' },
   { dockerfile_inline: 'FROM rollcall/debian:trixie', platforms: ['linux/amd64', 'linux/arm64'] },

@@ -6,6 +6,7 @@ import { CliError } from '../../model/errors.ts';
 import { isOwnRepository } from '../../model/image-name.ts';
 import { parseArchitecture } from '../app/architecture.ts';
 import { ownBaseImages, requireBaseImages } from '../app/base-images.ts';
+import { withLinkedBuilds } from '../app/linked-builds.ts';
 import type { ProjectDefinition } from './definition.ts';
 import type { Compose } from './program.ts';
 
@@ -45,8 +46,10 @@ export async function requireLocalImages(
 
     if (!build || (isPresent && !isRebuilt)) continue;
     const architecture = wanted ?? (await engine.architecture());
-    await requireBaseImages({ service, section: build, architecture }, engine, host);
-    hasOwnBases ||= (await ownBaseImages(build)).length > 0;
+    for (const each of await withLinkedBuilds({ service, section: build, architecture }, compose, name)) {
+      await requireBaseImages(each, engine, host);
+      hasOwnBases ||= (await ownBaseImages(each.section)).length > 0;
+    }
   }
   return hasOwnBases ? compose.withEngineBuilder() : compose;
 }
