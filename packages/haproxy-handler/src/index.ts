@@ -47,8 +47,10 @@ export { backendAndPortsOf } from './haproxy/backends-and-ports.ts';
 export type { HistoryEntry } from './history/event-history.ts';
 export type { EventName } from './history/server-events.ts';
 export type { HostStatus, HttpsStatus } from './https/status.ts';
-export type { NodeResponses, ResponseCount } from './requests/node-responses.ts';
+export { NodeResponseCounter, type NodeResponses, type ResponseCount } from './requests/node-responses.ts';
+export { readLogLine } from './requests/request-source.ts';
 export type { FailedRequest, RecentRequests } from './requests/request-statistics.ts';
+export type { Outcomes, UrlResponses } from './requests/url-responses.ts';
 export type { RefusedRoute } from './routes/routing.ts';
 export { backendFor } from './server.ts';
 export type { RefusedNode } from './servers/candidates.ts';
@@ -100,10 +102,13 @@ async function start(context: Context<BalancerConfig>): Promise<Balancer> {
   let connections: NodeConnections | undefined;
   await RequestSource.listen(
     paths.REQUESTS_SOCKET,
-    (request) => {
-      requests.add(request);
-      responses.add(request);
-      connections?.requestEnded(request);
+    {
+      add: (request) => {
+        requests.add(request);
+        responses.add(request);
+        connections?.requestEnded(request);
+      },
+      note: (notice) => responses.note(notice),
     },
     log,
   );
@@ -193,6 +198,7 @@ async function start(context: Context<BalancerConfig>): Promise<Balancer> {
         requests: requests.recent(),
         responses: responses.list(),
       }),
+      responses: (services) => ({ responses: responses.detail(services) }),
       rates: () => rates.own,
       metrics: () => metricsText({ requests: requests.services, ...balancer.status() }),
     },

@@ -9,7 +9,12 @@ const directory = await mkdtemp(join(tmpdir(), 'page-'));
 await writeFile(join(directory, 'index.html'), '<h1>here</h1>');
 const socketPath = join(directory, 'page.sock');
 const log = { debug() {}, info() {}, warn() {}, error() {} };
-const pages = { state: () => ({ node: 'ha' }), metrics: () => 'up 1\n', rates: () => ({}) };
+const pages = {
+  state: () => ({ node: 'ha' }),
+  metrics: () => 'up 1\n',
+  rates: () => ({}),
+  responses: (services: readonly string[]) => services,
+};
 const server = await PageServer.listen(socketPath, directory, pages, log);
 afterAll(async () => {
   server.close();
@@ -31,6 +36,7 @@ it('has the page, what it shows, and metrics', async () => {
   expect(await get('/rollcall/?a=b')).toMatch(/^HTTP\/1\.1 200 .*script-src 'self'.*<h1>here<\/h1>$/s);
   expect(await get('/rollcall/state')).toContain('{"node":"ha"}');
   expect(await get('/metrics/rollcall')).toContain('up 1');
+  expect(await get('/responses/web,shop')).toContain('["web","shop"]');
 });
 
 it('responds with 404 to any other request', async () => {
@@ -38,6 +44,7 @@ it('responds with 404 to any other request', async () => {
     '/rollcall/../../etc/passwd',
     'http://a:99999/rollcall',
     '//',
+    '/rollcall/../responses/web',
     '/rollcall/constructor',
   ]) {
     expect(await get(target)).toMatch(/^HTTP\/1\.1 404 /);

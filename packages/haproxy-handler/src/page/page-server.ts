@@ -13,7 +13,12 @@ export interface Pages {
   readonly metrics: () => string;
   /** Request rates, which other balancers fetch. */
   readonly rates: () => Rates;
+  /** The responses of some services by URL, which a deploy reads from the socket. It is served as JSON. */
+  readonly responses: (services: readonly string[]) => unknown;
 }
+
+/** Followed by services, separated by commas. HAProxy must not proxy it, because URLs may contain secrets. */
+const RESPONSES_PATH = '/responses/';
 
 /** The dashboard's files, by URL path. */
 const FILES: Readonly<Record<string, string>> = {
@@ -79,6 +84,10 @@ async function respond(
   if (path === '/rollcall/state') return end(response, 'application/json', JSON.stringify(pages.state()));
   if (path === '/metrics/rollcall') return end(response, 'text/plain; version=0.0.4', pages.metrics());
   if (path === RATES_PATH) return end(response, 'application/json', JSON.stringify(pages.rates()));
+  if (path.startsWith(RESPONSES_PATH)) {
+    const services = path.slice(RESPONSES_PATH.length).split(',');
+    return end(response, 'application/json', JSON.stringify(pages.responses(services)));
+  }
   const text = file && (await readFile(join(directory, file), 'utf8').catch(() => undefined));
   if (file && text !== undefined) return end(response, TYPES[extname(file)] ?? 'text/plain', text);
   response.statusCode = 404;

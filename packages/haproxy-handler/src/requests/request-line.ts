@@ -5,7 +5,7 @@ import * as v from 'valibot';
  * a short text line otherwise.
  */
 
-const SHORT = /^(\S+) (\S+) (.*): (-?\d+) from (\S*)\/(\S+) after (-?\d+) ms, (\d+) bytes, \S+$/s;
+const SHORT = /^(\S+) (\S+) (.*): (-?\d+) from (\S*)\/(\S+) after (-?\d+) ms, (\d+) bytes, (\S+)$/s;
 
 const number = v.pipe(v.union([v.number(), v.string()]), v.transform(Number), v.integer());
 const Fields = v.object({
@@ -17,6 +17,7 @@ const Fields = v.object({
   status: number,
   bytes: number,
   ms: number,
+  end: v.nullish(v.string(), '--'),
 });
 
 /** A completed or aborted request. */
@@ -32,6 +33,8 @@ export interface EndedRequest {
   readonly status: number;
   readonly bytes: number;
   readonly ms: number;
+  /** HAProxy's termination state, such as `SD--`: who aborted the request, and when (configuration.txt, 8.5). */
+  readonly end?: string;
 }
 
 /** Parses a line in either format. Returns undefined if it is truncated or describes no request. */
@@ -45,7 +48,8 @@ export function parseRequestLine(line: string): EndedRequest | undefined {
 function parseShort(line: string): EndedRequest | undefined {
   const match = SHORT.exec(line);
   if (!match) return undefined;
-  const [, client = '', method = '', path = '', status, backend = '', server = '', ms, bytes] = match;
+  const [, client = '', method = '', path = '', status, backend = '', server = '', ms, bytes, end = ''] =
+    match;
   const node = nodeOf(server);
   return {
     client,
@@ -56,6 +60,7 @@ function parseShort(line: string): EndedRequest | undefined {
     status: Number(status),
     bytes: Number(bytes),
     ms: Number(ms),
+    end,
   };
 }
 

@@ -20,8 +20,8 @@ const request = (more: Partial<EndedRequest> = {}): EndedRequest => ({
 it('a line is read in both of its forms, whatever the path has', () => {
   fc.assert(
     fc.property(fc.string({ unit: 'grapheme' }), fc.nat(100_000), (path, ms) => {
-      const expected = request({ path, ms });
-      const short = `10.0.0.1 GET ${path}: 200 from shop/s1 after ${ms} ms, 100 bytes, --`;
+      const expected = request({ path, ms, end: 'SD--' });
+      const short = `10.0.0.1 GET ${path}: 200 from shop/s1 after ${ms} ms, 100 bytes, SD--`;
       if (!/\n/.test(path)) expect(parseRequestLine(short)).toEqual(expected);
       const { backend: service, ...rest } = expected;
       expect(parseRequestLine(JSON.stringify({ ...rest, service, user_agent: 'x' }))).toEqual(expected);

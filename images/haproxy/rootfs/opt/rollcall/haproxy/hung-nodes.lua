@@ -14,6 +14,7 @@ function hung_nodes.watch(txn)
   local is_hung = is_waiting
     and routes.exact('HUNG:' .. txn.sf:be_name() .. '/' .. txn.sf:srv_name())
     and txn.f:bc_http_major() == 1
+    and not txn:get_var('txn.pinned')
   local checks = is_hung and (txn:get_var('txn.hung_checks') or 0) + 1 or 0
   txn:set_var('txn.hung_checks', checks)
   if checks >= 2 then txn:set_var('txn.moved', true) end

@@ -1,14 +1,16 @@
 -- During a deploy, a page of one release requests hashed assets that the other release lacks. haproxy.cfg then sends GET and
 -- HEAD requests through its second hop, which can repeat them. The handler lists each server's release (routes/releases.ts).
 local balance = require('balance')
+local delays = require('delays')
 local routes = require('routes')
 
 local releases = {}
 
--- Sets txn.retry to the backend that repeats the request, if it can be repeated.
+-- Sets txn.retry to the backend that repeats the request, if it can be repeated. Other requests are only timed.
 function releases.prepare_retry(txn)
   local method = txn.sf:method()
-  if method ~= 'GET' and method ~= 'HEAD' or txn.f:req_fhdr_cnt('upgrade') > 0 then return end
+  if method ~= 'GET' and method ~= 'HEAD' then return delays.include_write(txn) end
+  if txn.f:req_fhdr_cnt('upgrade') > 0 then return end
   -- A process that is stopping has closed the listener of the second hop.
   if txn.sf:stopping() ~= '0' then return end
   txn:set_var('txn.retry', txn:get_var('txn.compress') and 'rollcall:retried-compressed' or 'rollcall:retried')

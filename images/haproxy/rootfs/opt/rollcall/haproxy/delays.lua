@@ -1,0 +1,37 @@
+-- HAProxy logs a request only when it is over, which is too late for a deploy. This reports the requests that are still
+-- waiting for their response to the handler (requests/notice-line.ts), through the backend's log.
+local hung_nodes = require('hung-nodes')
+
+local delays = {}
+
+local NOTICES = { { name = 'delayed', ms = 2000 }, { name = 'unfinished', ms = 15000 } }
+
+local function report(txn)
+  local sent = txn:get_var('txn.notices') or 0
+  local notice = NOTICES[sent + 1]
+  if not notice then return end
+  local now, since = txn.f:date(0, 'ms'), txn:get_var('txn.sent_at')
+  if not since then return txn:set_var('txn.sent_at', now) end
+  if now - since < notice.ms then return end
+  txn:set_var('txn.notices', sent + 1)
+  -- Over HTTP/2, the URI is absolute.
+  local path = txn.sf:capture_req_uri():gsub('^%a+://[^/]*', ''):match('^[^?]*')
+  txn:Info(table.concat({ notice.name, txn.sf:srv_name(), txn.sf:capture_req_method(), path }, ' '))
+end
+
+-- Extends hung_nodes.watch, which yields for as long as the request waits at its first node.
+function delays.watch(txn)
+  local result = hung_nodes.watch(txn)
+  if result == act.YIELD then report(txn) end
+  return result
+end
+
+-- Has a POST or PATCH watched as well, unless it is still uploading. It must never move to another node.
+function delays.include_write(txn)
+  local method = txn.sf:method()
+  if method ~= 'POST' and method ~= 'PATCH' or txn.sf:internal_htx_has_eom() ~= '1' then return end
+  txn:set_var('txn.watched', true)
+  txn:set_var('txn.pinned', true)
+end
+
+return delays
