@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { request, Stage, until } from '@rollcall/testkit';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { appImage, ClusterUnderTest, PAUSE_MS } from './cluster-under-test.ts';
 import { mostAtOnce } from './running-at-once.ts';
 
@@ -96,9 +96,47 @@ describe('a release that responds with 500', () => {
     expect((await get('/about')).text()).toBe('2');
   });
 
+  it('is deployed if a URL that always failed is first requested once the old node is drained', async () => {
+    await cluster.succeed('up', '-e', 'BROKEN=/report');
+    const [outcome] = await underTraffic(['/'], async () => {
+      const deploy = cluster.start('up', '-e', 'VERSION=2.1', '--watch', '3');
+      let inARow = 0;
+      await until(
+        'the drain',
+        async () => {
+          inARow = (await get('/')).text() === '2.1' ? inARow + 1 : 0;
+          return inARow >= 20;
+        },
+        { everyMs: 5 },
+      );
+      for (let sent = 0; sent < 20; sent += 1) expect((await get('/report')).status).toBe(500);
+      return await deploy.outcome;
+    });
+    expect(outcome).toMatchObject({ code: 0 });
+  });
+
   it('is rolled back by real responses with compression, too', async () => {
     await cluster.succeed('up', '--env-rm', 'BROKEN', '--set', 'compression=on');
     await expectRollbackForOnePath();
+  });
+});
+
+describe('a release without any 5xx', () => {
+  const PAGES = ['/cart', '/about', '/search'];
+
+  it.each([
+    ['404', 'responded with 4xx', '404'],
+    ['400', 'responded with 4xx', '400'],
+    ['cut', 'sent a truncated response', 'truncated'],
+    ['slow', 'sent no response within 15 s', 'no response'],
+  ])('is rolled back if its pages are %s', async (fault, message, example) => {
+    for (let round = 0; round < 30; round += 1) await Promise.all(PAGES.map(get));
+    // These clients do not wait for each other, and expect failures.
+    const clients = setInterval(() => void Promise.allSettled(PAGES.map(get)), 200);
+    onTestFinished(() => clearInterval(clients));
+    const error = await rolledBack('-e', `BROKEN=${PAGES.join(' ')}`, '-e', `FAULT=${fault}`);
+    expect(error).toContain(`the new nodes of web ${message} to `);
+    expect(error).toMatch(new RegExp(`GET /\\w+: ${example}\n.*add --watch 0`, 's'));
   });
 });
 

@@ -19,6 +19,17 @@ export interface BalancerState {
 }
 
 const count = v.object({ responses: v.number(), errors: v.number() });
+const outcomes = v.object({
+  responses: v.exactOptional(v.number()),
+  errors: v.exactOptional(v.number()),
+  rejected: v.exactOptional(v.number()),
+  truncated: v.exactOptional(v.number()),
+  slow: v.exactOptional(v.number()),
+  unfinished: v.exactOptional(v.number()),
+});
+const urls = v.array(
+  v.object({ url: v.string(), total: outcomes, recent: outcomes, waiting: v.number(), status: v.number() }),
+);
 const State = v.object({
   services: v.array(
     v.object({
@@ -48,14 +59,27 @@ const State = v.object({
     }),
   ),
   responses: v.exactOptional(
-    v.array(v.object({ node: v.string(), total: count, recent: count, failing: v.array(v.string()) })),
+    v.array(
+      v.object({
+        node: v.string(),
+        total: count,
+        recent: count,
+        failing: v.array(v.string()),
+        urls: v.exactOptional(urls),
+      }),
+    ),
   ),
 });
 
-/** Defines `state`, which fetches the state behind the balancer's dashboard, or an empty string. */
-const FETCH = `const state = () => new Promise((resolve, reject) => require('node:http')
-  .get({ socketPath: '/run/rollcall/balancer.sock', path: '/rollcall/state', agent: false }, resolve).on('error', reject))
-  .then(require('node:stream/consumers').json).then(JSON.stringify).catch(() => '');`;
+const Responses = v.pick(State, ['responses']);
+
+/** The state behind the balancer's dashboard. */
+const STATE_PATH = '/rollcall/state';
+/** Defines `state`, which fetches the JSON at the first of its arguments that has any, or an empty string. */
+const FETCH = `const get = (path) => new Promise((resolve, reject) => require('node:http')
+  .get({ socketPath: '/run/rollcall/balancer.sock', path, agent: false }, resolve).on('error', reject))
+  .then(require('node:stream/consumers').json).then(JSON.stringify).catch(() => '');
+const state = () => process.argv.slice(1).reduce(async (text, path) => (await text) || get(path), '');`;
 /** The timer ends the loop when a connection breaks without closing. */
 const LOOP = `const idle = setTimeout(process.exit, 60000).unref();
 let last = Promise.resolve();
@@ -63,18 +87,32 @@ require('node:readline').createInterface(process.stdin).on('close', process.exit
   idle.refresh();
   last = last.then(state).then((text) => console.log('=' + text));
 });`;
-const PRINT_STATE: PolledProgram = {
-  program: 'node',
-  args: ['-e', `${FETCH} state().then(console.log);`],
-  loop: ['/opt/rollcall/bin/node', '-e', `${FETCH} ${LOOP}`],
-};
+
+function printing(...paths: string[]): PolledProgram {
+  return {
+    program: 'node',
+    args: ['-e', `${FETCH} state().then(console.log);`, ...paths],
+    loop: ['/opt/rollcall/bin/node', '-e', `${FETCH} ${LOOP}`, ...paths],
+  };
+}
 
 /** Returns undefined if the balancer is not running or is too old to report its state. */
 export async function readBalancerState(
   engine: Engine,
   { id }: FoundContainer,
 ): Promise<BalancerState | undefined> {
-  const text = await pollProgram(engine, id, PRINT_STATE);
+  const text = await pollProgram(engine, id, printing(STATE_PATH));
   const parsed = v.safeParse(v.pipe(v.string(), v.parseJson(), State), text);
   return parsed.success ? parsed.output : undefined;
+}
+
+/** The responses of these services' nodes. A balancer of an earlier release has no counts by URL, or none at all. */
+export async function readNodeResponses(
+  engine: Engine,
+  { id }: FoundContainer,
+  services: readonly string[],
+): Promise<readonly NodeResponses[]> {
+  const text = await pollProgram(engine, id, printing(`/responses/${services.join(',')}`, STATE_PATH));
+  const parsed = v.safeParse(v.pipe(v.string(), v.parseJson(), Responses), text);
+  return (parsed.success && parsed.output.responses) || [];
 }

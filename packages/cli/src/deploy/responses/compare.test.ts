@@ -20,7 +20,7 @@ it.each([
   ['the known errors all land on the new node', '50/100', '0/40', '40/40', false],
   ['nothing to compare with', '0/0', '0/0', '50/50', false],
 ])('%s: before %s, old %s, new %s', (_, before, old, fresh, isWorse) => {
-  expect(isClearlyWorse({ before: count(before), old: count(old), new: count(fresh) })).toBe(isWorse);
+  expect(isClearlyWorse([{ before: count(before), old: count(old), new: count(fresh) }])).toBe(isWorse);
 });
 
 it('rolls back fewer than 1 in 200 deploys that change nothing, at any error rate', () => {
@@ -40,7 +40,7 @@ it('rolls back fewer than 1 in 200 deploys that change nothing, at any error rat
     let samples = { before: more(count('0/0'), 100), old: count('0/0'), new: count('0/0') };
     const verdicts = Array.from({ length: CHECKS }, () => {
       samples = { ...samples, old: more(samples.old, perCheck), new: more(samples.new, perCheck) };
-      return isClearlyWorse(samples);
+      return isClearlyWorse([samples]);
     });
     rollbacks += Number(verdicts.includes(true));
   }

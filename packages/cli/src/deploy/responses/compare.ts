@@ -8,9 +8,11 @@ const ODDS_RATIO_MIN = 2;
 const DIFFERENCE_MIN = 0.02;
 /** In standard errors. It is stricter than the usual 1.96, because the comparison is repeated while counts grow. */
 const Z_CERTAIN = 3.3;
+/** Errors that also occur on the old nodes come in runs more often than the normal approximation predicts. */
+const Z_CERTAIN_IF_FLAKY = 4.5;
 const Z_LIKELY = 2;
 
-/** The responses of one service. */
+/** The responses to requests that are alike. */
 export interface Samples {
   /** Of the old nodes, shortly before the deploy. */
   readonly before: ResponseCount;
@@ -26,29 +28,46 @@ export function sum(counts: readonly ResponseCount[]): ResponseCount {
   };
 }
 
-export function isClearlyWorse(samples: Samples): boolean {
-  const { before, old, new: fresh } = samples;
-  const baseline = sum([before, old]);
-  if (fresh.errors < ERRORS_MIN || !isMuchHigher(fresh, baseline) || zScore(fresh, baseline) < Z_CERTAIN)
-    return false;
+/** Each stratum is compared only with itself, so a change in what clients request makes no difference. */
+export function isClearlyWorse(strata: readonly Samples[]): boolean {
+  const errors = (side: keyof Samples) => sum(strata.map((each) => each[side])).errors;
+  if (errors('new') < ERRORS_MIN) return false;
+  const overall = compare(strata.map((each) => [each.new, sum([each.before, each.old])]));
+  const zMin = errors('before') + errors('old') > 0 ? Z_CERTAIN_IF_FLAKY : Z_CERTAIN;
+  if (!overall.isMuchHigher || overall.z < zMin) return false;
   // A dependency that fails during the deploy makes the old nodes fail, too.
-  if (old.errors > 0 && zScore(fresh, old) < Z_CERTAIN) return false;
-  // Round robin may send all requests for a path that failed before to the new nodes. Then the total stays the same.
-  return before.errors === 0 || zScore(sum([old, fresh]), before) >= Z_LIKELY;
+  if (errors('old') > 0 && compare(strata.map((each) => [each.new, each.old])).z < Z_CERTAIN) return false;
+  // Round robin may send all requests of a kind that failed before to the new nodes. Then the total stays the same.
+  return (
+    errors('before') === 0 ||
+    compare(strata.map((each) => [sum([each.old, each.new]), each.before])).z >= Z_LIKELY
+  );
 }
 
-function isMuchHigher(one: ResponseCount, other: ResponseCount): boolean {
-  const [p, q] = [share(one), share(other)];
-  return p - q >= DIFFERENCE_MIN && p * (1 - q) >= ODDS_RATIO_MIN * q * (1 - p);
+/**
+ * Cochran's test for stratified proportions, with the Mantel-Haenszel estimates of their difference and odds ratio. For one
+ * pair, it is the two-proportion z-test. `z` is 0 when there is nothing to compare.
+ */
+function compare(pairs: readonly (readonly [ResponseCount, ResponseCount])[]): {
+  z: number;
+  isMuchHigher: boolean;
+} {
+  let [weights, higher, lower, variance] = [0, 0, 0, 0];
+  for (const [one, other] of pairs) {
+    if (one.responses === 0 || other.responses === 0) continue;
+    const weight = 1 / (1 / one.responses + 1 / other.responses);
+    const [p, q, pooled] = [share(one), share(other), share(sum([one, other]))];
+    weights += weight;
+    higher += weight * p * (1 - q);
+    lower += weight * q * (1 - p);
+    variance += weight * pooled * (1 - pooled);
+  }
+  return {
+    z: variance > 0 ? (higher - lower) / Math.sqrt(variance) : 0,
+    isMuchHigher: higher - lower >= DIFFERENCE_MIN * weights && higher >= ODDS_RATIO_MIN * lower,
+  };
 }
 
-/** The two-proportion z-test with pooled variance. 0 when there is nothing to compare. */
-function zScore(one: ResponseCount, other: ResponseCount): number {
-  const pooled = share(sum([one, other]));
-  const standardError = Math.sqrt(pooled * (1 - pooled) * (1 / one.responses + 1 / other.responses));
-  return standardError > 0 ? (share(one) - share(other)) / standardError : 0;
-}
-
-function share({ responses, errors }: ResponseCount): number {
+export function share({ responses, errors }: ResponseCount): number {
   return responses === 0 ? 0 : errors / responses;
 }

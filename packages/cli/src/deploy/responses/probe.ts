@@ -7,14 +7,20 @@ import { type Environment, type FoundContainer, isLive } from '../../model/conta
 import { probeRequest } from './probe-plan.ts';
 
 const TIMEOUT_MS = 5_000;
+/** A body that takes longer is a stream or a download, and counts as complete. */
+const BODY_MS = 500;
 const REDIRECTS_MAX = 4;
 
 /** Takes the request as JSON, and prints the status and the location, or the error, as JSON. */
 const SEND = `
 const { protocol, address, port, path, headers: { host, ...headers } } = JSON.parse(process.argv[1]);
-const done = (result) => process.stdout.write(JSON.stringify(result), () => process.exit());
+let isDone = false;
+const done = (result) => {
+  if (!isDone) process.stdout.write(JSON.stringify(result), () => process.exit());
+  isDone = true;
+};
 const fail = (error) => done({ error: error.code ?? error.message });
-setTimeout(() => done({ error: 'timeout' }), ${TIMEOUT_MS});
+const timeout = setTimeout(() => done({ error: 'timeout' }), ${TIMEOUT_MS});
 if (protocol === 'h2c') {
   require('node:http2').connect('http://' + (address.includes(':') ? '[' + address + ']' : address) + ':' + port)
     .on('error', fail).request({ ...headers, ':path': path, ':authority': host }).on('error', fail)
@@ -22,7 +28,12 @@ if (protocol === 'h2c') {
 } else {
   require(protocol === 'https' ? 'node:https' : 'node:http')
     .get({ host: address, port, path, headers: { host, ...headers }, rejectUnauthorized: false }).on('error', fail)
-    .on('response', (response) => done({ status: response.statusCode, location: response.headers.location }));
+    .on('response', (response) => {
+      const report = () => done({ status: response.statusCode, location: response.headers.location });
+      clearTimeout(timeout);
+      setTimeout(report, ${BODY_MS});
+      response.on('end', report).on('error', () => done({ error: 'truncated' })).resume();
+    });
 }`;
 
 const reply = v.pipe(
@@ -44,7 +55,7 @@ export interface ProbeTarget {
 }
 
 export interface ProbeResult {
-  /** A 5xx status, or no response. */
+  /** A 5xx status, or no complete response. */
   readonly isError: boolean;
   /** Such as `GET http://shop.example.com/login: 500`. */
   readonly text: string;

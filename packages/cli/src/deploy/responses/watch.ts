@@ -1,44 +1,44 @@
-import type { NodeResponses, ResponseCount } from '@rollcall/haproxy-handler';
-import { readBalancerState } from '../../cluster/balancer-state.ts';
+import type { NodeResponses } from '@rollcall/haproxy-handler';
+import { readNodeResponses } from '../../cluster/balancer-state.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { displayName, type FoundContainer, liveBalancers } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
 import type { DeployContext } from '../context.ts';
 import { badResponsesAdvice } from '../readiness/advice.ts';
 import { logExcerpt } from '../readiness/log-excerpt.ts';
-import { isClearlyWorse, type Samples, sum } from './compare.ts';
+import { faultDetails, faultMessage } from './fault-text.ts';
 import { ProbeWatch } from './probe-watch.ts';
+import { judge, type Verdict } from './verdict.ts';
 
-const EXAMPLES_MAX = 5;
+/** By balancer and node. */
+type Counts = ReadonlyMap<string, NodeResponses>;
 
 /** Judges new nodes by their responses: to clients, as the balancers count them, and to probes. */
 export class ResponseWatch {
   readonly #old: readonly FoundContainer[];
   readonly #context: DeployContext;
-  readonly #atStart: readonly NodeResponses[];
+  readonly #atStart: Counts;
   readonly #probes: ProbeWatch;
   /** The last counts of each node at each balancer. A balancer forgets a node that has left. */
   readonly #latest = new Map<string, NodeResponses>();
+  /** By service, from the last check. */
+  #verdicts = new Map<string | undefined, Verdict>();
 
   /** @param old the nodes that are about to be replaced, of any service */
   static async start(old: readonly FoundContainer[], context: DeployContext): Promise<ResponseWatch> {
-    return new ResponseWatch(old, context, await readResponses(await context.read()));
+    return new ResponseWatch(old, context, await readResponses(old, await context.read()));
   }
 
-  private constructor(
-    old: readonly FoundContainer[],
-    context: DeployContext,
-    atStart: ReadonlyMap<string, NodeResponses>,
-  ) {
+  private constructor(old: readonly FoundContainer[], context: DeployContext, atStart: Counts) {
     this.#old = old;
     this.#context = context;
-    this.#atStart = [...atStart.values()];
+    this.#atStart = atStart;
     this.#probes = new ProbeWatch(old, context);
   }
 
   /** Whether the watch has to go on, even if its time is over. */
   get isUndecided(): boolean {
-    return this.#probes.isUndecided;
+    return this.#probes.isUndecided || [...this.#verdicts.values()].some((each) => each.isUndecided);
   }
 
   /** Call this before old nodes stop for successors that have not started yet. */
@@ -56,14 +56,17 @@ export class ResponseWatch {
    * @throws CliError `BAD_RESPONSES`
    */
   async check(nodes: readonly FoundContainer[], cluster: Cluster): Promise<void> {
+    const previous = this.#verdicts;
+    this.#verdicts = new Map();
     if (nodes.length === 0) return;
     // A later batch may reuse the name of a node that has left, and whose counts the balancer still has.
     const known = new Set([...this.#old, ...nodes].map(({ node }) => node));
-    for (const [key, counts] of await readResponses(cluster)) {
+    for (const [key, counts] of await readResponses(this.#old, cluster)) {
       if (known.has(counts.node)) this.#latest.set(key, counts);
     }
     for (const service of new Set(nodes.map((node) => node.service))) {
-      await this.#checkTraffic(nodes.filter((node) => node.service === service));
+      const own = nodes.filter((node) => node.service === service);
+      this.#verdicts.set(service, await this.#checkTraffic(own, previous.get(service)));
     }
     const regression = await this.#probes.check(nodes);
     if (!regression) return;
@@ -75,20 +78,22 @@ export class ResponseWatch {
   }
 
   /** @param nodes the new nodes of one service */
-  async #checkTraffic(nodes: readonly FoundContainer[]): Promise<void> {
+  async #checkTraffic(nodes: readonly FoundContainer[], previous: Verdict | undefined): Promise<Verdict> {
     const old = this.#old.filter(({ service }) => service === nodes[0]?.service);
-    const latest = [...this.#latest.values()];
-    const fresh = selectCounts(nodes, latest).sort((a, b) => b.total.errors - a.total.errors);
-    const samples = buildSamples(selectCounts(old, this.#atStart), selectCounts(old, latest), fresh);
+    const readings = {
+      oldAtStart: selectCounts(old, this.#atStart),
+      old: selectCounts(old, this.#latest),
+      new: selectCounts(nodes, this.#latest),
+    };
+    const verdict = judge(readings, performance.now(), previous);
+    const { fault } = verdict;
+    if (!fault) return verdict;
+    const failures = ({ urls, total }: NodeResponses) =>
+      urls?.reduce((sum, each) => sum + (each.total[fault.kind] ?? 0), 0) ?? total.errors;
+    const fresh = [...readings.new.values()].sort((a, b) => failures(b) - failures(a));
     const worst = nodes.find(({ node }) => node === fresh[0]?.node);
-    if (!worst || !isClearlyWorse(samples)) return;
-    const [now, before] = [samples.new, sum([samples.before, samples.old])].map(errorsText);
-    const examples = [...new Set(fresh.flatMap(({ failing }) => failing))].slice(0, EXAMPLES_MAX);
-    throw await this.#error(
-      `the new nodes of ${worst.service} responded with 5xx to ${now}, the old ones to ${before}`,
-      worst,
-      ['Requests that failed:', ...examples.map((example) => `  ${example.replace(/\p{Cc}/gu, '?')}`)],
-    );
+    if (!worst) return verdict;
+    throw await this.#error(faultMessage(worst.service, fault), worst, faultDetails(fault, fresh));
   }
 
   async #error(message: string, node: FoundContainer, details: readonly string[]): Promise<CliError> {
@@ -101,37 +106,20 @@ export class ResponseWatch {
   }
 }
 
-/** By balancer and node. Balancers of earlier releases have no such counts, which leaves the probes. */
-async function readResponses({ engine, containers }: Cluster): Promise<Map<string, NodeResponses>> {
+/** Reads the counts of the services that have old nodes. The others have nothing to be compared with. */
+async function readResponses(
+  old: readonly FoundContainer[],
+  { engine, containers }: Cluster,
+): Promise<Counts> {
+  const services = [...new Set(old.flatMap(({ service }) => service ?? []))];
   const entries = liveBalancers(containers).map(async (balancer) => {
-    const { responses = [] } = (await readBalancerState(engine, balancer)) ?? {};
+    const responses = await readNodeResponses(engine, balancer, services);
     return responses.map((counts) => [`${balancer.id} ${counts.node}`, counts] as const);
   });
   return new Map((await Promise.all(entries)).flat());
 }
 
-function selectCounts(nodes: readonly FoundContainer[], counts: readonly NodeResponses[]): NodeResponses[] {
+function selectCounts(nodes: readonly FoundContainer[], counts: Counts): Counts {
   const names = new Set(nodes.map(({ node }) => node));
-  return counts.filter(({ node }) => names.has(node));
-}
-
-function buildSamples(
-  oldAtStart: readonly NodeResponses[],
-  oldNow: readonly NodeResponses[],
-  fresh: readonly NodeResponses[],
-): Samples {
-  const totalOf = (counts: readonly NodeResponses[]) => sum(counts.map(({ total }) => total));
-  const [first, last] = [totalOf(oldAtStart), totalOf(oldNow)];
-  // The counts go down when a node has left or a balancer has restarted.
-  const responses = Math.max(0, last.responses - first.responses);
-  const errors = Math.min(responses, Math.max(0, last.errors - first.errors));
-  return {
-    before: sum(oldAtStart.map(({ recent }) => recent)),
-    old: { responses, errors },
-    new: totalOf(fresh),
-  };
-}
-
-function errorsText({ responses, errors }: ResponseCount): string {
-  return `${errors} of ${responses} requests`;
+  return new Map([...counts].filter(([, { node }]) => names.has(node)));
 }

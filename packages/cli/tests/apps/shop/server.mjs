@@ -1,6 +1,6 @@
 import { createServer } from 'node:http';
 
-const { BROKEN = '', HOST = '', FORCE_HTTPS, START_MS = 0, PORT, VERSION = '1' } = process.env;
+const { BROKEN = '', FAULT = '500', HOST = '', FORCE_HTTPS, START_MS = 0, PORT, VERSION = '1' } = process.env;
 const broken = BROKEN.split(' ');
 
 const server = createServer(({ url, headers }, response) => {
@@ -10,7 +10,9 @@ const server = createServer(({ url, headers }, response) => {
   }
   if (!broken.includes(url)) return response.end(VERSION);
   console.error(`TypeError in ${url}`);
-  response.writeHead(500).end();
+  if (FAULT === 'cut') return response.write('half', () => response.destroy());
+  if (FAULT === 'slow') return setTimeout(() => response.end(VERSION), 18_000);
+  response.writeHead(Number(FAULT)).end();
 });
 
 console.log('migrating');
