@@ -64,8 +64,8 @@ export const deploy = defineCommand({
     'New nodes start first, under new names. Once they have stayed healthy for --watch seconds, the old nodes' +
       ' are drained, and removed after the new ones have served alone for the same time. A node with an exclusive ' +
       'writable volume stops before its successor starts, and the balancers hold its requests in the meantime.',
-    'The deploy is rolled back if a new node crashes, does not become ready, or returns significantly more ' +
-      '5xx responses than the old nodes.',
+    'The deploy is rolled back if a new node crashes, does not become ready, or fails significantly more ' +
+      'requests than the old nodes.',
     'With --compose, Compose keeps managing the containers. The command replaces those that differ from the file, for the given ' +
       'services or for all services with an app. Jobs under depends_on run first. The number of containers ' +
       'stays the same.',
