@@ -25,6 +25,11 @@ export function extraNetworks(
 /** The value of `bind` for all IPv4 and all IPv6 addresses. Labels and socket names use it like an address. */
 export const DUAL_STACK = 'all';
 
+/** Describes the address that a port is published on. Docker's value for all addresses is empty. */
+export function bindText(address: string): string {
+  return address === '' || address === DUAL_STACK ? 'all addresses' : address;
+}
+
 /** The IP addresses that a value of `bind` stands for. */
 export function boundAddresses(bind: string): string[] {
   return bind === DUAL_STACK ? ['0.0.0.0', '::'] : [bind];

@@ -8,7 +8,7 @@ import { abbreviate } from '../model/abbreviate.ts';
 import type { Spec } from '../model/container.ts';
 import { counted } from '../model/counted.ts';
 import { balancerName } from '../model/names.ts';
-import { isLoopback } from '../model/networks.ts';
+import { bindText, isLoopback } from '../model/networks.ts';
 import { hostPorts } from '../model/port-holders.ts';
 import { shortImage } from '../model/release-name.ts';
 import { type Paint, table } from './text.ts';
@@ -84,14 +84,14 @@ function balancerPorts({ published }: Spec): string[] {
   const all = published ? hostPorts(published) : [];
   return [...new Set(all.map(({ address }) => address))].map((address) => {
     const ports = all.filter((each) => each.address === address).map(({ port }) => port);
-    return `publishes ${ports.join(', ')} on ${address}`;
+    return `publishes ${ports.join(', ')} on ${bindText(address)}`;
   });
 }
 
 /** A database port that was meant for a laptop is open to everyone on a server. */
 function publicPorts({ extras }: Spec): string[] {
   const open = (extras?.ports ?? []).filter(({ address }) => !isLoopback(address));
-  return open.map(({ target, address }) => `publishes ${target} on ${address || 'all addresses'}`);
+  return open.map(({ target, address }) => `publishes ${target} on ${bindText(address)}`);
 }
 
 function rowsText(rows: readonly Row[], paint: Paint): string {

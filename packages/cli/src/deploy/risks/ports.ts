@@ -1,7 +1,7 @@
 /** The ports that a change opens to other machines. */
 import { isIPv6 } from 'node:net';
 import { type Spec, statsAddress } from '../../model/container.ts';
-import { DUAL_STACK, isLoopback } from '../../model/networks.ts';
+import { bindText, DUAL_STACK, isLoopback } from '../../model/networks.ts';
 import { hostPorts } from '../../model/port-holders.ts';
 import { type Risk, riskyChanges } from './risk.ts';
 
@@ -20,9 +20,7 @@ export function portRisks(before: readonly Spec[], after: readonly Spec[]): Risk
     .filter((each) => !isLoopback(each.address) && !open.some((old) => covers(old, each)));
   return riskyChanges(
     opened.map(({ what }) => {
-      const addresses = opened
-        .filter((each) => each.what === what)
-        .map(({ address }) => (address === DUAL_STACK ? 'all addresses' : address));
+      const addresses = opened.filter((each) => each.what === what).map(({ address }) => bindText(address));
       return `${what} becomes public on ${addresses.join(' and ')}, past a host firewall such as UFW`;
     }),
   );
