@@ -16,6 +16,7 @@ export interface DeployContext extends Cluster {
   readonly readyTimeoutMs: number;
   /** How long new nodes must serve without a fault before they replace others. */
   readonly watchMs: number;
+  readonly isRollback: boolean;
   /** Whether new nodes get empty anonymous volumes instead of those of the nodes that they replace. */
   readonly renewsVolumes: boolean;
   /** The services whose nodes are ready without a route, because they get theirs when another service gives it up. */
@@ -41,7 +42,7 @@ export interface RolloutOptions {
 export async function createContext(
   cluster: Cluster,
   { progress, signal }: Pick<DeployContext, 'progress' | 'signal'>,
-  options: RolloutOptions = {},
+  options: RolloutOptions & { readonly isRollback?: boolean } = {},
   secrets: SecretTexts = new Map(),
 ): Promise<DeployContext> {
   const { 'ready-limit': readyLimit = READY_TIMEOUT_SECONDS, watch = WATCH_SECONDS } = options;
@@ -54,6 +55,7 @@ export async function createContext(
     restartPolicies: new Map(),
     readyTimeoutMs: readyLimit * 1000,
     watchMs: watch * 1000,
+    isRollback: options.isRollback === true,
     renewsVolumes: options['renew-anon-volumes'] === true,
     keyFile: { path: KEY_FILE, content: `${await gossipKey(cluster)}\n`, mode: 0o400 },
   };

@@ -14,6 +14,7 @@ import type { Pacing } from './reconcile/batches.ts';
 import type { DesiredCluster } from './reconcile/plan.ts';
 
 export interface ApplyOptions extends RolloutOptions {
+  readonly isRollback?: boolean;
   /** The contents of the secrets on the command line. Other secrets are taken from the existing nodes. */
   readonly secrets?: SecretTexts | undefined;
   /** Also waits for the balancers and for those nodes of the desired services that needed no change. */

@@ -9,8 +9,8 @@ const URL_LENGTH_MAX = 160;
 const RECENT_MIN = 50;
 /** The time of the notice `delayed`. */
 const SLOW_MS = 2_000;
-/** These 4xx statuses come from a slow client, a deliberate removal and a rate limit. */
-const BLAMELESS = new Set([408, 410, 429]);
+/** These 4xx statuses come from a rotated secret, a slow client, a deliberate removal and a rate limit. */
+const BLAMELESS = new Set([401, 408, 410, 429]);
 
 /** Numbers of requests. */
 export interface Outcomes {

@@ -49,7 +49,7 @@ export async function applyApp(
         : undefined;
     await createVolumes(app, found);
     const targets = plan.targets.map((target) => ({ ...target, spec: next.stamp(target) }));
-    const convergence = { targets, changes, balancers, secrets, runsHooks: true };
+    const convergence = { targets, changes, balancers, secrets, isRollback: false };
     if (history.current) await markPending(found, history.current.number);
     await convergeOrRestore(convergence, history.current, orchestrator, rollout, host);
   }

@@ -26,8 +26,8 @@ export interface Convergence {
   /** Undefined leaves the balancers as they are. */
   readonly balancers: readonly DesiredContainer[] | undefined;
   readonly secrets: SecretTexts;
-  /** False for a rollback, which runs no `before-deploy`. */
-  readonly runsHooks: boolean;
+  /** A rollback runs no `before-deploy`. */
+  readonly isRollback: boolean;
 }
 
 export interface ConvergeOptions extends RolloutOptions {
@@ -44,7 +44,7 @@ type Resolved = ServiceTarget & { readonly imageId: string };
  * @throws CliError `JOB_FAILED`, and as `Orchestrator.apply`
  */
 export async function converge(
-  { targets: given, changes, balancers, secrets, runsHooks }: Convergence,
+  { targets: given, changes, balancers, secrets, isRollback }: Convergence,
   orchestrator: Orchestrator,
   rollout: ConvergeOptions,
   host: ImageHost,
@@ -60,12 +60,12 @@ export async function converge(
     const why = await orchestrator.swarm?.whyPinned(target);
     if (why !== undefined) host.progress.note(`${target.service} runs only on the manager, because ${why}`);
   }
-  const options = { ...rollout, secrets };
+  const options = { ...rollout, secrets, isRollback };
   const before = serviceContainers(cluster);
   const removals = new Set(changes.filter(({ action }) => action === 'remove'));
   // A balancer from `rollcall up` does not serve the names that hooks and dependencies use.
   const hasBalancer = liveBalancers(cluster.containers).some(({ spec }) => spec && servesNames(spec.env));
-  for (const stage of planStages(targets, changes, { hasBalancer, runsHooks })) {
+  for (const stage of planStages(targets, changes, { hasBalancer, runsHooks: !isRollback })) {
     if (stage.do === 'balancers') {
       if (balancers)
         await orchestrator.apply({ balancers, services: [] }, await orchestrator.read(), options);
@@ -80,7 +80,7 @@ export async function converge(
       const current = await orchestrator.read();
       const ofRole = (role: string) => stage.targets.filter((each) => each.role === role);
       const plain = ofRole('plain').map((each) => desiredPlain(each, targets));
-      const services = ofRole('backend').map((each) => desiredNodes(each, current, rollout, !runsHooks));
+      const services = ofRole('backend').map((each) => desiredNodes(each, current, rollout, isRollback));
       const successors = stage.targets.filter((each) => routeHolders(each, current.containers).length > 0);
       await orchestrator.apply({ plain, services, together: true }, current, {
         ...options,

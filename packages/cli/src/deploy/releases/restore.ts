@@ -70,7 +70,7 @@ export async function planRestoration(
     secrets: new Map(
       Object.entries(release.secrets).map(([version, text]) => [version, Buffer.from(text, 'base64')]),
     ),
-    runsHooks: false,
+    isRollback: true,
     notes: staying
       .filter((key) => !targets.some((each) => isSameService(each, key)))
       .map(

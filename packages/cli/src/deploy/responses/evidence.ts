@@ -92,7 +92,11 @@ export function stratify(urls: readonly UrlEvidence[]): Stratum[] {
       add(stratum[side], tally, 1 / Math.max(1, tally.responses, tally.unfinished, tally.waiting));
     }
   }
-  return [...strata.values()].filter(({ before, old }) => before.responses + old.responses > 0);
+  return [...strata.values()];
+}
+
+export function hasBaseline({ before, old }: Group): boolean {
+  return before.responses + old.responses > 0;
 }
 
 /** The first segment of the path. */
@@ -102,7 +106,7 @@ export function sectionOf(url: string): string {
 
 /** False for assets and other files, whose names may change with each release. */
 export function isPage(url: string): boolean {
-  return url !== ANY_URL && !/\.(?!(html?|php|aspx?|jsp)$)[a-z][a-z\d]*$/i.test(url);
+  return url !== ANY_URL && !/\.(?!(html?|php|aspx?|jsp|json)$)[a-z][a-z\d]*$/i.test(url);
 }
 
 function urlsOf(counts: NodeResponses | undefined): Map<string, UrlResponses> {

@@ -32,6 +32,7 @@ export interface Scenario {
   readonly both?: (visit: Visit) => Reply | false;
   readonly new?: (visit: Visit) => Reply | false;
   readonly hasOldBalancer?: boolean;
+  readonly isRollback?: boolean;
 }
 
 const OLD = ['s1', 's2'];
@@ -63,6 +64,7 @@ export function deploy(scenario: Scenario, order: Order, seed: number): { fault?
         { oldAtStart, old: balancer.read('old'), new: balancer.read('new') },
         balancer.now,
         verdict,
+        scenario.isRollback,
       );
       if (verdict.fault) return { fault: verdict.fault.kind, ms: balancer.now };
     }

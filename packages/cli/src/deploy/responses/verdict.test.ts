@@ -50,6 +50,8 @@ const BAD: [string, FaultKind, Row][] = [
   ['500 for a second page', 'errors', { both: on(/about/, ERROR), new: on(/cart/, ERROR) }],
   ['500 for a page of a flaky app', 'errors', { both: on(PAGES, ERROR, 0.02), new: on(/cart/, ERROR) }],
   ['500 once it serves alone', 'errors', { new: ({ at }) => at > 6_000 && ERROR }],
+  ['500 for its new assets', 'errors', { also: late(15, ...numbered('/#.js')), new: on(/js/, ERROR) }],
+  ['500 for a new section', 'errors', { also: late(15, '/v2/item/#'), new: on(/v2/, ERROR) }],
   ['500 behind an old balancer', 'errors', { hasOldBalancer: true, new: on(/cart/, ERROR) }],
   ['closed connections', 'errors', { new: on(PAGES, { status: 502, end: 'SH--' }) }],
   ['404 for every page', 'rejected', { new: on(PAGES, MISSING) }],
@@ -98,11 +100,18 @@ const GOOD: [string, Row][] = [
   ["a crawler's 404s", { also: late(50, '/#', '/old/#'), both: on(/\w{8}/, MISSING) }],
   ['a crawler on a quiet site', { clients: [visits(0.2, '/'), late(10, '/#')], both: on(/\w{8}/, MISSING) }],
   ['renamed assets', { clients: [visits(30, ...numbered('/#.js'))], new: on(/js/, MISSING) }],
-  ['a new login for one page', { new: on(/cart/, { status: 401 }) }],
+  ['a new login for one page', { new: on(/cart/, { status: 403 }) }],
   [
     'sessions that start again',
-    { also: visits(50, '/feed'), new: ({ at }) => at < 1_000 && { status: 401 } },
+    { also: visits(50, '/feed'), new: ({ at }) => at < 1_000 && { status: 403 } },
   ],
+  ['a new secret for its tokens', { new: on(PAGES, { status: 401 }) }],
+  [
+    'an API without its home page',
+    { clients: [visits(3, '/'), visits(15, ...numbered('/api/#.json'))], new: on(/\/$/, MISSING) },
+  ],
+  ['a repaired long poll', { also: visits(3, '/poll'), both: on(/poll/, ERROR), new: on(/poll/, HANG) }],
+  ['none of the pages in use, in a rollback', { isRollback: true, new: on(PAGES, MISSING) }],
   ['a rate limit', { new: on(PAGES, { status: 429 }) }],
   ['a cold cache', { new: ({ at }) => at < 12_000 && { waitMs: 12_000 - at } }],
   ['overloaded CPUs', { new: ({ random }) => ({ waitMs: 8_000 * random() }) }],
@@ -133,6 +142,12 @@ it.each(BAD)('a release with %s is rolled back: %s', (_, kind, row) => {
 
 it.each(GOOD)('a release with %s passes', (_, row) => {
   expect(deployAll(row).filter(({ fault }) => fault)).toEqual([]);
+});
+
+it('finds a broken page during a partial outage, if the old nodes still serve it', () => {
+  const both = (visit: Visit) => visit.at > -3_000 && on(/about|search/, ERROR)(visit);
+  const results = deployAll({ clients: [SHOP, SHOP], both, new: on(/cart|order/, ERROR) });
+  expect(results.filter(({ order, fault }) => order !== 'stop-first' && !fault)).toEqual([]);
 });
 
 it('only unusual delays extend the watch, and by at most 30 s', () => {

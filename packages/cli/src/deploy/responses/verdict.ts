@@ -5,6 +5,7 @@ import {
   ANY_URL,
   byUrl,
   type Group,
+  hasBaseline,
   isPage,
   type Readings,
   type Stratum,
@@ -54,17 +55,21 @@ export interface Verdict {
 /**
  * @param now in ms
  * @param previous the last verdict on this service
+ * @param isRollback an earlier release may lack pages and be slower, so only its errors count
  */
-export function judge(readings: Readings, now: number, previous?: Verdict): Verdict {
+export function judge(readings: Readings, now: number, previous?: Verdict, isRollback = false): Verdict {
   const urls = byUrl(readings);
-  const strata = stratify(urls);
-  const prompt = strata.filter(wasPrompt);
-  const rejection = findRejection(urls.filter(({ url }) => isPage(url)));
+  const all = stratify(urls);
+  const strata = all.filter(hasBaseline);
+  const inOutage = isOutage(urls);
+  const prompt = isRollback ? [] : strata.filter(wasPrompt);
+  const rejection = isRollback ? undefined : findRejection(urls.filter(({ url }) => isPage(url)));
   const isWaiting = total(prompt, (each) => each.new.waiting) >= WAITING_MIN;
   const waitingSince = isWaiting ? (previous?.waitingSince ?? now) : undefined;
   const rejectingSince = rejection && (previous?.rejectingSince ?? now);
   const fault =
-    findIncrease('errors', isOutage(urls) ? [] : strata.filter(stillWorked)) ??
+    findIncrease('errors', strata.filter(inOutage ? outlastedOutage : stillWorked)) ??
+    (inOutage ? undefined : findFailingAdditions(all)) ??
     findIncrease('truncated', strata) ??
     findIncrease('unfinished', prompt) ??
     (now - (rejectingSince ?? now) >= REJECTING_MS_MIN ? rejection : undefined);
@@ -75,6 +80,31 @@ export function judge(readings: Readings, now: number, previous?: Verdict): Verd
 /** A URL may have broken on the old nodes too recently to show in their rate. */
 function stillWorked({ urls }: Stratum): boolean {
   return share(latestOfOld(urls)) <= 0.5;
+}
+
+function outlastedOutage({ old }: Stratum): boolean {
+  return old.responses >= SEVERAL && old.errors === 0;
+}
+
+/**
+ * URLs that only the new nodes have received are compared with all responses of the old ones, and each counts once. A
+ * scanner requests each URL once and all over the site, unlike the users of new assets or of a new section.
+ */
+function findFailingAdditions(strata: readonly Stratum[]): Fault | undefined {
+  const added = strata
+    .filter((each) => !hasBaseline(each))
+    .flatMap(({ urls }) => {
+      const isSection = new Set(urls.map(({ url }) => sectionOf(url))).size === 1;
+      return urls.filter((each) => each.new.responses >= (isSection ? 1 : 2));
+    });
+  const samples = {
+    before: sum(strata.map(({ before }) => before)),
+    old: sum(strata.map(({ old }) => old)),
+    new: { responses: added.length, errors: total(added, (each) => share(each.new)) },
+  };
+  if (!isClearlyWorse([samples])) return undefined;
+  const old = sum(strata.flatMap(({ urls }) => urls).flatMap((each) => [each.before, each.old]));
+  return { ...faultOf('errors', added), old };
 }
 
 /** If many URLs have just begun to fail on the old nodes, the others may only not have been requested since. */
@@ -90,7 +120,8 @@ function latestOfOld(urls: readonly UrlEvidence[]): ResponseCount {
 
 function wasPrompt({ ever, before, old }: Stratum): boolean {
   const wasLate = ever.waiting + before.unfinished + old.unfinished > 0;
-  return !wasLate && ever.slow <= SLOW_SHARE_MAX * ever.responses;
+  // A quick error says nothing about the time that the URL takes when it works.
+  return !wasLate && served(ever) > ever.responses / 2 && ever.slow <= SLOW_SHARE_MAX * ever.responses;
 }
 
 /** Looks for a fault in all strata together, and then in each one, because busy URLs would hide a rare one. */

@@ -64,7 +64,8 @@ export async function untilConverged(
     if (summary !== last.summary) last = { summary, at: performance.now() };
     const names = pending.map(({ spec }) => spec.Name).join(', ');
     const isStopping = stale.some(({ DesiredState }) => DesiredState !== 'running');
-    if (performance.now() - last.at > readyTimeoutMs + watchMs + (isStopping ? stopMs : 0)) {
+    // The state is from before the check, which may have taken a while.
+    if (startedAt - last.at > readyTimeoutMs + watchMs + (isStopping ? stopMs : 0)) {
       const late = [...fresh.filter(({ Status }) => Status.State !== 'running'), ...stale];
       throw new CliError('NOT_READY', `Swarm did not finish updating ${names}`, {
         advice: late.map((task) => `${taskTitle(task, state)}: ${taskStatus(task)}`),
