@@ -1,6 +1,7 @@
 import { report } from '../cli.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Host } from '../host.ts';
+import { CliError } from '../model/errors.ts';
 import { parseCommandLine } from './parser/parse.ts';
 import { runCommand } from './parser/run.ts';
 import { Suggestions } from './parser/suggestions.ts';
@@ -22,14 +23,22 @@ export function recordingHost(overrides: Partial<Host> = {}): Host & { text(): s
 /** Runs a command without its lock, by default on an empty engine. @returns its output */
 export async function runUnlocked(line: string, overrides: Partial<Engine> = {}): Promise<string> {
   const nothing = async () => undefined;
-  const engine = { containers: async () => [], network: nothing, imageId: nothing, ...overrides } as Engine;
+  const volumes: Partial<Engine['volumes']> = { readFiles: async () => new Map() };
+  const engine = {
+    containers: async () => [],
+    network: nothing,
+    imageId: nothing,
+    readFile: nothing,
+    volumes,
+    ...overrides,
+  } as Engine;
   const host = recordingHost({ connect: async () => engine });
   const words = line.split(' ');
   const parsed = await parseCommandLine(words, host);
   if (!parsed) return host.text();
   const { command, values } = parsed;
   await runCommand({ command: { ...command, locks: false }, values }, host, new Suggestions(words)).catch(
-    (error) => report(error, words, host),
+    (error) => (error instanceof CliError ? report(error, words, host) : Promise.reject(error)),
   );
   return host.text();
 }
