@@ -1,9 +1,8 @@
 import { appendFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { request, Stage, threeFreePorts } from '@rollcall/testkit';
+import { dockerTool, request, Stage, threeFreePorts } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { dockerTool } from './docker-tool.ts';
 import { randomLetters, removeNamed, withName } from './named.ts';
 import { Terminal } from './terminal.ts';
 

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
-import { Stage } from '@rollcall/testkit';
+import { dockerTool, RemoteServer, Stage } from '@rollcall/testkit';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import {
   type ImageSession,
@@ -16,9 +16,7 @@ import { connect, connectTo } from '../../../packages/cli/src/engine/connect.ts'
 import type { Engine } from '../../../packages/cli/src/engine/engine.ts';
 import { CliError } from '../../../packages/cli/src/model/errors.ts';
 import { recordedProgress } from '../../../packages/cli/src/model/test-progress.ts';
-import { dockerTool } from './docker-tool.ts';
 import { LOGIN, startRegistry } from './registry.ts';
-import { RemoteServer } from './remote-server.ts';
 
 const FOREIGN = process.arch === 'arm64' ? 'amd64' : 'arm64';
 

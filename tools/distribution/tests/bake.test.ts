@@ -4,8 +4,8 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { connectEngine } from '@rollcall/engine';
+import { dockerTool } from '@rollcall/testkit';
 import { beforeAll, expect, test } from 'vitest';
-import { dockerTool } from './docker-tool.ts';
 import { workspace } from './packed.ts';
 
 interface Target {

@@ -1,5 +1,4 @@
-import { request, type Stage, until } from '@rollcall/testkit';
-import { hostImage, NestedEngine, requireSuccess } from './nested-engine.ts';
+import { hostImage, NestedEngine, request, requireSuccess, type Stage, until } from '@rollcall/testkit';
 
 const REGISTRY_PORT = 5000;
 

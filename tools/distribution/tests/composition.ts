@@ -3,8 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { connectEngine } from '@rollcall/engine';
-import { request, Stage, until } from '@rollcall/testkit';
-import { dockerTool } from './docker-tool.ts';
+import { dockerTool, request, Stage, until } from '@rollcall/testkit';
 import { workspace } from './packed.ts';
 
 /** Runs a program with the stage's project. @returns what it prints */

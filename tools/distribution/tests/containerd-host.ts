@@ -3,9 +3,8 @@ import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Docker } from '@rollcall/docker';
 import type { Stage } from '@rollcall/testkit';
-import { dockerTool } from './docker-tool.ts';
+import { dockerTool, NestedEngine } from '@rollcall/testkit';
 import type { HubMirror } from './hub-mirror.ts';
-import { NestedEngine } from './nested-engine.ts';
 import { newestEngineOptions } from './newest-engine.ts';
 import { workspace } from './packed.ts';
 

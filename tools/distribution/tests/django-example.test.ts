@@ -2,13 +2,20 @@
 
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
-import { AcmeServer, copyExample, outerEnvironment, Stage, until } from '@rollcall/testkit';
+import {
+  AcmeServer,
+  copyExample,
+  dockerCommand,
+  dockerTool,
+  outerEnvironment,
+  RemoteServer,
+  Stage,
+  until,
+} from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { dockerCommand, dockerTool } from './docker-tool.ts';
 import { GuestbookClient } from './guestbook-client.ts';
 import { commandsBelow } from './guide.ts';
 import { randomLetters, removeNamed } from './named.ts';
-import { RemoteServer } from './remote-server.ts';
 import { POSTGRES, PYTHON } from './stand-in-images.ts';
 import { Terminal } from './terminal.ts';
 

@@ -1,8 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { Stage, threeFreePorts, until } from '@rollcall/testkit';
+import { dockerTool, Stage, threeFreePorts, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { dockerTool } from './docker-tool.ts';
 import { filesOf } from './guide.ts';
 import { randomLetters, removeNamed } from './named.ts';
 import { workspace } from './packed.ts';

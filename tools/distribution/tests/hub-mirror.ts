@@ -1,5 +1,4 @@
-import { type Stage, type TestContainer, until } from '@rollcall/testkit';
-import { hostImage } from './nested-engine.ts';
+import { hostImage, type Stage, type TestContainer, until } from '@rollcall/testkit';
 import { registryOptions } from './registry.ts';
 
 /** A registry that takes the place of Docker Hub for a nested engine, and records what is requested from it. */

@@ -1,7 +1,6 @@
 import { spawn } from 'node:child_process';
 import type { Stage } from '@rollcall/testkit';
-import { newestDockerRoot } from './docker-tool.ts';
-import { type NestedEngineOptions, requireSuccess } from './nested-engine.ts';
+import { type NestedEngineOptions, newestDockerRoot, requireSuccess } from '@rollcall/testkit';
 
 /** The links are those that the packages' installation scripts would create. */
 const PREPARE = `mkdir -p /links; PATH=$PATH:/links

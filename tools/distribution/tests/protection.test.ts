@@ -1,10 +1,8 @@
 /** A team's slips and crashes, on a server with PostgreSQL. */
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
-import { outerEnvironment, Stage, until } from '@rollcall/testkit';
+import { dockerCommand, dockerTool, outerEnvironment, RemoteServer, Stage, until } from '@rollcall/testkit';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { dockerCommand, dockerTool } from './docker-tool.ts';
-import { RemoteServer } from './remote-server.ts';
 import { POSTGRES } from './stand-in-images.ts';
 import { Terminal } from './terminal.ts';
 

@@ -1,5 +1,4 @@
-import { request, type Stage, until } from '@rollcall/testkit';
-import { hostImage } from './nested-engine.ts';
+import { hostImage, request, type Stage, until } from '@rollcall/testkit';
 
 const PORT = 5000;
 const CONFIGURATION = `version: 0.1

@@ -7,7 +7,7 @@ import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { archiveOf, type Docker, dockerAt, entriesOf, execIn, findEngine, linesOf } from '@rollcall/docker';
 import { buildImage, connectEngine } from '@rollcall/engine';
-import { AMPLE_TIME, request, Stage, threeFreePorts, until } from '@rollcall/testkit';
+import { AMPLE_TIME, request, SshServer, Stage, threeFreePorts, until } from '@rollcall/testkit';
 import {
   afterAll,
   afterEach,
@@ -20,7 +20,6 @@ import {
   vi,
 } from 'vitest';
 import { workspace } from './packed.ts';
-import { SshServer } from './ssh-server.ts';
 
 const ROLLCALL = join(workspace, 'bin/rollcall.js');
 const AMPLE = Object.entries(AMPLE_TIME).flatMap(([name, value]) => ['--env', `${name}=${value}`]);

@@ -2,10 +2,9 @@
 import { cpus, loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isHarmed, KINDS, type RequestRecord } from '@rollcall/churn';
-import { AcmeServer, request, Stage, until } from '@rollcall/testkit';
+import { AcmeServer, hostImage, request, Stage, until } from '@rollcall/testkit';
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { randomLetters, removeNamed } from './named.ts';
-import { hostImage } from './nested-engine.ts';
 import { registryOptions } from './registry.ts';
 import { certificateAt, FAILING_COMMAND, requestsDuring, respondingAt, SwarmApp } from './swarm-app.ts';
 import { joinSwarm, type Machine, SwarmMachines, untilHostIs, untilManagers } from './swarm-machines.ts';

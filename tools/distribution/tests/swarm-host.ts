@@ -1,5 +1,5 @@
 import type { Stage } from '@rollcall/testkit';
-import { NestedEngine } from './nested-engine.ts';
+import { NestedEngine } from '@rollcall/testkit';
 
 /** The default port of the balancer in the compose and stack files. */
 const WEB_PORT = 8080;

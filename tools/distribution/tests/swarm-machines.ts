@@ -1,7 +1,14 @@
-import { type Stage, type TestContainer, until } from '@rollcall/testkit';
-import { hostImage, NestedEngine } from './nested-engine.ts';
+import {
+  hostImage,
+  NestedEngine,
+  SSHD,
+  SshServer,
+  type Stage,
+  type TestContainer,
+  until,
+  untilListening,
+} from '@rollcall/testkit';
 import { newestEngineOptions } from './newest-engine.ts';
-import { SSHD, SshServer, untilListening } from './ssh-server.ts';
 
 /** The machines and the sshd share this directory, which has the socket of each engine. */
 const SOCKETS = '/engines';

@@ -1,8 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
-import { request, Stage, until } from '@rollcall/testkit';
-import { hostImage } from './nested-engine.ts';
+import { hostImage, request, Stage, until } from '@rollcall/testkit';
 import { workspace } from './packed.ts';
 import { SwarmHost } from './swarm-host.ts';
 

@@ -2,8 +2,7 @@ import { exec } from 'node:child_process';
 import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { connectEngine } from '@rollcall/engine';
-import { outerEnvironment, until } from '@rollcall/testkit';
-import { dockerCommand } from './docker-tool.ts';
+import { dockerCommand, outerEnvironment, until } from '@rollcall/testkit';
 import type { ShownCommand } from './guide.ts';
 import { workspace } from './packed.ts';
 

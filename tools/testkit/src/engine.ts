@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { connectEngine, type Engine } from '@rollcall/engine';
 
-const workspace = fileURLToPath(new URL('../../..', import.meta.url));
+export const workspace = fileURLToPath(new URL('../../..', import.meta.url));
 
 /** The engine in DOCKER_HOST, else the one that this workspace uses. */
 export async function engineForTests(): Promise<Engine> {

@@ -1,7 +1,9 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { entriesOf } from '@rollcall/docker';
-import { type Stage, type TestContainer, until } from '@rollcall/testkit';
+import type { TestContainer } from '../container.ts';
+import type { Stage } from '../stage.ts';
+import { until } from '../until.ts';
 import { hostImage } from './nested-engine.ts';
 
 /** A login is in this file before its session starts, whereas the container's log lags behind. */

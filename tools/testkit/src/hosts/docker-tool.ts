@@ -3,8 +3,8 @@ import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
-import { outerEnvironment } from '@rollcall/testkit';
-import { workspace } from './packed.ts';
+import { workspace } from '../engine.ts';
+import { outerEnvironment } from '../outer-environment.ts';
 
 const run = promisify(execFile);
 

@@ -1,11 +1,9 @@
 import { type Docker, dockerAt, progressError } from '@rollcall/docker';
-import {
-  type ContainerOptions,
-  type Stage,
-  type TestContainer,
-  until,
-  withPackages,
-} from '@rollcall/testkit';
+import type { TestContainer } from '../container.ts';
+import type { ContainerOptions } from '../options.ts';
+import { withPackages } from '../packages.ts';
+import type { Stage } from '../stage.ts';
+import { until } from '../until.ts';
 
 const ENGINE_PORT = 2375;
 /** Twice the default, because the engine and all of its containers share it. More would starve other tests. */

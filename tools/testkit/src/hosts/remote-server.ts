@@ -1,4 +1,5 @@
-import { type Stage, until } from '@rollcall/testkit';
+import type { Stage } from '../stage.ts';
+import { until } from '../until.ts';
 import { hostImage, NestedEngine, type NestedEngineOptions } from './nested-engine.ts';
 import { LOG, SSHD, SshServer } from './ssh-server.ts';
 
