@@ -86,6 +86,7 @@ export const upFrom =
 export class TestReachability implements ReachabilityOfNodes {
   readonly unreachable = new Map<string, string>();
   readonly unknown = new Set<string>();
+  readonly silent = new Set<string>();
   readonly hung = new Set<string>();
 
   follow(): void {}
@@ -93,6 +94,7 @@ export class TestReachability implements ReachabilityOfNodes {
   of(node: string): Reachability {
     const why = this.unreachable.get(node);
     if (why !== undefined) return { state: 'unreachable', why };
+    if (this.silent.has(node)) return { state: 'unreachable', why: 'does not respond', isSilent: true };
     if (this.hung.has(node)) return { state: 'hung', why: 'has stopped sending heartbeats' };
     return { state: this.unknown.has(node) ? 'unknown' : 'reachable' };
   }

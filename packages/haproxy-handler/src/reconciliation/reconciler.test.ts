@@ -484,3 +484,34 @@ describe('a hung node', () => {
     expect([modes(), isMarked()]).toEqual([['s1 ready'], false]);
   });
 });
+
+describe('the requests that wait at an unreachable node', () => {
+  async function areMoved() {
+    await reconciler.reconcile();
+    return haproxy.routeMap?.has('HUNG:web/s2');
+  }
+  beforeEach(async () => {
+    view = viewOf(backend('s1'), backend('s2'));
+    await reconciler.reconcile();
+    haproxy.change('s2', { inFlight: 1 });
+  });
+
+  it.each(['alive', 'failed'] as const)(
+    'move if it is silent, and gossip reports it as %s',
+    async (status) => {
+      view = viewOf(backend('s1'), backend('s2', { status }));
+      nodes.silent.add('s2');
+      expect([await areMoved(), await areMoved()]).toEqual([true, true]);
+    },
+  );
+
+  it('stay if it only refuses new connections', async () => {
+    nodes.unreachable.set('s2', 'refuses connections');
+    expect(await areMoved()).toBe(false);
+  });
+
+  it('stay if no other node can take them', async () => {
+    nodes.silent.add('s1').add('s2');
+    expect(await areMoved()).toBe(false);
+  });
+});

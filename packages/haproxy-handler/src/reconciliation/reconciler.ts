@@ -26,7 +26,7 @@ import { backendFor, keyOf, type RegisteredServer } from '../server.ts';
 import type { RefusedNode, Self } from '../servers/candidates.ts';
 import { type Drains, drainsInForce } from '../servers/drains.ts';
 import type { ReachabilityOfNodes } from '../servers/node-connections.ts';
-import { hungEntries, isUpBy, onlyReachable } from '../servers/reachability.ts';
+import { hungEntries, isUpBy, onlyReachable, unresponsive } from '../servers/reachability.ts';
 import { registerServers } from '../servers/registered-servers.ts';
 import { type DesiredServer, planSteps, unexpectedSteps } from './plan.ts';
 import { changedSince, type Scope } from './scope.ts';
@@ -253,12 +253,15 @@ export class Reconciler {
     for (const event of serverEvents(previous, registration)) onEvent(event);
     const { servers: registered, rejected } = registration;
     const inDeploy = new Set(serversInDeploy(registered));
+    // This comes first, because a node that gossip has already reported as failed is no longer followed afterwards.
+    const hung = unresponsive(previous, nodes);
     nodes.follow(registered.filter((server) => server.mode === 'ready' || inDeploy.has(server)));
     const had = { servers: previous, routeMap: routing.routeMap };
     return this.#stateOf(
       { registered, rejected, away: servicesAway(away, had, registered) },
       current,
       current?.routeMap ?? routing.routeMap,
+      hung,
     );
   }
 
@@ -266,11 +269,12 @@ export class Reconciler {
     { registered, rejected, away }: Pick<BalancerState, 'registered' | 'rejected' | 'away'>,
     current: HaproxyState | undefined,
     routeMap: RouteMap | undefined,
+    hung: readonly RegisteredServer[] = [],
   ): BalancerState {
     const { nodes, self, unavailable, inMaintenance } = this.#options;
     const desired = onlyReachable(registered, nodes, current, this.#instances);
     const routing = routingOf({
-      hung: hungEntries(desired, nodes, current),
+      hung: hungEntries(desired, hung, current),
       servers: registered,
       away,
       isUp: isUpBy(nodes, current),

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { type AddressInfo, createServer, type Socket } from 'node:net';
+import { type AddressInfo, createServer, Socket } from 'node:net';
 import { IdentityServer } from '@rollcall/membership';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { type NodeAddress, NodeConnection, type Reachability } from './node-connection.ts';
@@ -100,8 +100,19 @@ test('an app that does not accept connections from here is waited for', async ()
   const { port: identityPort } = await IdentityServer.listen(s1, 0);
   const { seen } = connect({ ...s1, port: app.port, identityPort });
   await hasSeen(seen, 'unreachable');
+  expect(seen).toMatchObject([{ isSilent: false }]);
   await listening(app.port);
   await hasSeen(seen, 'unreachable', 'reachable');
+});
+
+test('a node is silent if the connection to it times out', async () => {
+  const { port } = await listening();
+  const dropping = vi.spyOn(Socket.prototype, 'connect').mockReturnThis();
+  ends.push(() => dropping.mockRestore());
+  const { seen } = connect({ ...s1, port });
+  vi.advanceTimersByTime(1_000);
+  await hasSeen(seen, 'unreachable');
+  expect(seen).toMatchObject([{ isSilent: true }]);
 });
 
 test('a node that exited is unreachable at once, even if another takes its address and port', async () => {

@@ -16,7 +16,12 @@ export interface NodeAddress extends Identity {
 /** Whether this balancer can reach a node. `why` is worded to follow the node's name. */
 export type Reachability =
   | { readonly state: 'unknown' | 'reachable' }
-  | { readonly state: 'unreachable' | 'hung'; readonly why: string };
+  | {
+      readonly state: 'unreachable' | 'hung';
+      readonly why: string;
+      /** Its address does not even refuse connections, as when its host is down, so the open ones never close. */
+      readonly isSilent?: boolean;
+    };
 
 /** The connection timeout for a node that is not known to be reachable. */
 const CONNECT_TIMEOUT_MS = 1_000;
@@ -121,8 +126,8 @@ export class NodeConnection {
     this.#socket = undefined;
     if (check && 'connection' in check) this.#keep(check.connection);
     if (problem !== undefined) {
-      const why = `does not accept connections at ${endpoint({ address, port })}: ${problem}`;
-      return { state: 'unreachable', why };
+      const why = `does not accept connections at ${endpoint({ address, port })}: ${problem.message}`;
+      return { state: 'unreachable', why, isSilent: !/^ECONN(REFUSED|RESET)$/.test(problem.code ?? '') };
     }
     if (!check || 'connection' in check) return { state: 'reachable' };
     // Its handler may have been killed. No other container can have taken both address and port so soon.
@@ -175,14 +180,14 @@ async function closed(socket: Socket): Promise<void> {
 async function connectionProblem(
   { address, port }: { readonly address: string; readonly port: number },
   timeoutMs: number,
-): Promise<string | undefined> {
+): Promise<NodeJS.ErrnoException | undefined> {
   const socket = connect({ host: address, port });
   const timer = endAfter(timeoutMs, socket);
   try {
     await once(socket, 'connect');
     return undefined;
   } catch (error) {
-    return (error as Error).message;
+    return error as Error;
   } finally {
     clearTimeout(timer);
     socket.destroy();

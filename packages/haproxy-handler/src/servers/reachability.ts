@@ -52,15 +52,32 @@ export function onlyReachable(
 }
 
 /**
- * The route map's entries for the servers that are out of rotation because they hang; see hung-nodes.lua in the image. The
+ * Selects the servers whose requests in flight would wait for their timeout. An app that only refuses new connections
+ * may still be completing its requests.
+ */
+export function unresponsive(
+  servers: readonly RegisteredServer[],
+  nodes: ReachabilityOfNodes,
+): RegisteredServer[] {
+  return servers.filter(({ name }) => {
+    const found = nodes.of(name);
+    return found?.state === 'hung' || (found?.state === 'unreachable' && found.isSilent);
+  });
+}
+
+/**
+ * The route map's entries for the unresponsive servers whose backend has another; see hung-nodes.lua in the image. The
  * entry of a node that was removed meanwhile stays until its last request has left and its server is deleted.
  */
 export function hungEntries(
   desired: readonly Server[],
-  nodes: ReachabilityOfNodes,
+  candidates: readonly Server[],
   current: HaproxyState | undefined,
 ): [string, string][] {
-  const hung = desired.filter(({ name, mode }) => mode === 'maint' && nodes.of(name)?.state === 'hung');
+  const hung = candidates.filter(({ backend, name }) => {
+    const serving = desired.filter((each) => each.backend === backend && each.mode === 'ready');
+    return serving.length > 0 && !serving.some((each) => each.name === name);
+  });
   const removed = [...(current?.routeMap?.keys() ?? [])]
     .filter((key) => key.startsWith(HUNG))
     .map((key) => key.slice(HUNG.length))
