@@ -18,12 +18,8 @@ let first: SwarmOverview;
 
 beforeAll(async () => {
   stage = await Stage.open('swarm-deploy');
-  machines = await SwarmMachines.start(stage, ['one', 'two'], false);
+  machines = await SwarmMachines.start(stage, ['one', 'two']);
   [manager, worker] = machines.all as [Machine, Machine];
-  // This is faster than shipping, which the worker still needs.
-  await manager.engine.load(
-    await stage.docker.getImages({ names: ['rollcall/haproxy', 'rollcall/runtime'] }),
-  );
   app = await SwarmApp.open(stage, machines);
   await worker.startSshd(stage);
   await app.configure(true);

@@ -3,7 +3,7 @@ import { cpus, loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isHarmed, KINDS, type RequestRecord } from '@rollcall/churn';
 import { AcmeServer, hostImage, request, Stage, until } from '@rollcall/testkit';
-import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { randomLetters, removeNamed } from './named.ts';
 import { registryOptions } from './registry.ts';
 import { certificateAt, FAILING_COMMAND, requestsDuring, respondingAt, SwarmApp } from './swarm-app.ts';
@@ -23,7 +23,7 @@ let app: SwarmApp;
 
 beforeAll(async () => {
   stage = await Stage.open('swarm-faults');
-  machines = await SwarmMachines.start(stage, ['one', 'two', 'three'], true);
+  machines = await SwarmMachines.start(stage, ['one', 'two', 'three']);
   [one, two, three] = machines.all as [Machine, Machine, Machine];
   app = await SwarmApp.open(stage, machines);
   await app.set({ NODES: '3' });
@@ -135,16 +135,10 @@ async function cutOffDatabaseHost(untilSwarmReacts: () => Promise<void>) {
   return { harmed, ...times };
 }
 
-/** Promotes the other hosts for the rest of the test. */
-async function useThreeManagers(): Promise<void> {
-  await one.docker('node', 'promote', 'two', 'three');
-  onTestFinished(async () => {
-    for (const [index, { name }] of [two, three].entries()) {
-      await one.docker('node', 'demote', name);
-      await untilManagers(2 - index, one);
-    }
-  });
+/** After an election, the state of every host is unknown until it has reported to the new leader. */
+async function untilSwarmIsWhole(): Promise<void> {
   await untilManagers(3, one);
+  for (const machine of machines.all) await untilHostIs('ready', one, machine);
 }
 
 async function untilNothingRuns(machine: Machine): Promise<void> {
@@ -201,7 +195,8 @@ test('a deploy, a rollback, a restart and scaling lose no request', async () => 
   await app.configure({}, withHealthCheck('test "$$VERSION in $$PWD" = "2 in /app"'));
   await app.set({ VERSION: '2' });
   const harmed = await harmedBy(async () => {
-    for (const line of ['deploy', 'rollback', 'restart web', 'scale 5', 'scale 3']) await app.succeed(line);
+    for (const line of ['deploy', 'rollback --watch 1', 'restart web --watch 1', 'scale 5', 'scale 3'])
+      await app.succeed(line);
   });
   expect(harmed).toEqual([]);
   expect((await app.ps()).nodes('web').map(({ container }) => container?.release)).toEqual([1, 1, 1]);
@@ -252,12 +247,14 @@ test('an interrupted deploy of a version that never becomes ready loses no reque
 });
 
 test('an upgrade loses no request', async () => {
-  const before = [...(await app.ps()).nodes(null), ...(await app.ps()).nodes('worker')].map(
-    ({ node }) => node,
-  );
+  const upgradable = async () => {
+    const overview = await app.ps();
+    return [...overview.nodes(null), ...overview.nodes('worker')];
+  };
+  const before = (await upgradable()).map(({ node }) => node);
   for (const image of ['rollcall/haproxy', 'rollcall/runtime']) await rebuild(image);
-  expect(await harmedBy(() => app.succeed('upgrade'))).toEqual([]);
-  const after = [...(await app.ps()).nodes(null), ...(await app.ps()).nodes('worker')];
+  expect(await harmedBy(() => app.succeed('upgrade --watch 1'))).toEqual([]);
+  const after = await upgradable();
   expect(after.filter(({ node }) => before.includes(node))).toEqual([]);
 });
 
@@ -311,7 +308,7 @@ test('a host that is killed costs only its requests in flight, blocks no command
     await untilHostIs('down', one, three);
     await expectOutOfRotation(node, killedAt, [one, two]);
     await app.set({ VERSION: '3' });
-    expect(await app.succeed('deploy')).toContain('the host three is down');
+    expect(await app.succeed('deploy --watch 1')).toContain('the host three is down');
     expect(await app.succeed('releases')).toMatch(/^RELEASE/m);
     const survivor = (await app.ps()).nodeOn(two, 'web');
     const onSurvivor = [`exec ${survivor} -- true`, `drain ${survivor}`, `drain ${survivor} --undo`];
@@ -358,8 +355,23 @@ test('the other hosts serve while the only manager is cut off, and its database 
   );
 });
 
+test("a host that has missed the balancers' image refuses clients until the next deploy", async () => {
+  await whileCutOff(three, async () => {
+    await rebuild('rollcall/haproxy');
+    await untilHostIs('down', one, three);
+    await untilReplacedAt(one);
+    expect(await app.succeed('upgrade --watch 1')).toContain("the host three lacks the balancers' new image");
+  });
+  await untilNothingRuns(three);
+  await expect(request(three.url)).rejects.toThrow(/ECONNRE|hang up/);
+  expect(await app.succeed('deploy')).toContain('added three to the cluster');
+  await untilAllServe();
+});
+
 test('with three managers, the first is cut off and returns at the cost of its requests in flight', async () => {
-  await useThreeManagers();
+  // They stay managers for the remaining tests, because Docker can hang when it demotes its leader.
+  await one.docker('node', 'promote', 'two', 'three');
+  await untilSwarmIsWhole();
   const { harmed, cutAt } = await cutOffDatabaseHost(async () => {
     await untilHostIs('down', two, one);
     await untilReplacedAt(two);
@@ -368,7 +380,7 @@ test('with three managers, the first is cut off and returns at the cost of its r
 });
 
 test('a database whose host boots without a Swarm leader stays stopped, and ps explains how to start it', async () => {
-  await useThreeManagers();
+  await untilSwarmIsWhole();
   const starts = await app.succeed('exec db -- cat /data/starts');
   // The others are only paused, because containers that restart together may swap addresses.
   const others = [two, three].map(({ engine }) => engine.container);
@@ -389,7 +401,7 @@ test('a database whose host boots without a Swarm leader stays stopped, and ps e
   } finally {
     await Promise.all(others.map((each) => each.unpause()));
   }
-  await untilManagers(3, one);
+  await untilSwarmIsWhole();
   await untilAllServe();
   expect(await app.succeed('ps')).toMatch(/Docker could not start it: .*retry with `rollcall restart db`/);
   await app.succeed('restart db');
@@ -412,19 +424,6 @@ test('every host serves the certificate of a CA that validates at only one of th
     accept: (report) => /^two.rollcall.test +Pebble[^;]*left$/m.test(report),
   });
   expect(new Set(await Promise.all(machines.all.map((each) => certificateAt(each, host)))).size).toBe(1);
-});
-
-test("a host that has missed the balancers' image refuses clients until the next deploy", async () => {
-  await whileCutOff(three, async () => {
-    await rebuild('rollcall/haproxy');
-    await untilHostIs('down', one, three);
-    await untilReplacedAt(one);
-    expect(await app.succeed('upgrade')).toContain("the host three lacks the balancers' new image");
-  });
-  await untilNothingRuns(three);
-  await expect(request(three.url)).rejects.toThrow(/ECONNRE|hang up/);
-  expect(await app.succeed('deploy')).toContain('added three to the cluster');
-  await untilAllServe();
 });
 
 test('with a private registry, a deploy needs no connection to the other hosts', async () => {
@@ -450,7 +449,7 @@ test('with a private registry, a deploy needs no connection to the other hosts',
     registry: '127.0.0.1:5000/shop',
     hosts: { two: 'unknown-user', three: 'unknown-user' },
   });
-  expect(await harmedBy(() => app.succeed('deploy'))).toEqual([]);
+  expect(await harmedBy(() => app.succeed('deploy --watch 1'))).toEqual([]);
   expect((await app.ps()).hostsOf('web')).toEqual(ALL);
   for (const machine of machines.all) {
     const id = await machine.docker('ps', '--quiet', '--filter', 'label=rollcall.prefix=web');
@@ -485,7 +484,7 @@ test('on one host, an upgrade of the only balancer loses no request, and a reboo
   const balancer = () => one.docker('ps', '--quiet', '--filter', 'label=rollcall.role=balancer');
   const before = await balancer();
   await rebuild('rollcall/haproxy');
-  expect(await harmedBy(() => app.succeed('upgrade'), [one])).toEqual([]);
+  expect(await harmedBy(() => app.succeed('upgrade --watch 1'), [one])).toEqual([]);
   expect(await balancer()).not.toBe(before);
   const [nodes, certificate] = [await respondingAt(one), await certificateAt(one)];
   await one.engine.container.kill();
@@ -497,12 +496,13 @@ test('on one host, an upgrade of the only balancer loses no request, and a reboo
 test('a local manager gets a new cluster, and deploys to it without a lost request', async () => {
   await app.succeed('down');
   await one.engine.load(await stage.docker.getImage('rollcall/webapp').get());
+  await untilSwarmIsWhole();
   await app.logInTo(one);
   await app.configure({ mtu: 1400 }, { cluster: { host: undefined } });
   expect(await app.succeed('deploy')).toMatch(/add the host two.*first-token.*runs release 1/s);
   await untilAllServe();
   await app.set({ VERSION: '5' });
-  expect(await harmedBy(() => app.succeed('deploy'))).toEqual([]);
+  expect(await harmedBy(() => app.succeed('deploy --watch 1'))).toEqual([]);
   const overview = await app.ps();
   expect(overview.hostsOf('web')).toEqual(ALL);
   expect(await app.succeed(`exec ${overview.nodeOn(two, 'web')} -- printenv VERSION`)).toBe('5\nexit 0\n');
@@ -513,6 +513,7 @@ test('a local manager gets a new cluster, and deploys to it without a lost reque
 test('down finishes while a host is down', async () => {
   await three.engine.container.kill();
   await untilHostIs('down', one, three);
+  for (const machine of [one, two]) await untilHostIs('ready', one, machine);
   expect(await app.succeed('down')).toContain('the host three is down');
   for (const machine of [one, two]) await untilNothingRuns(machine);
 });

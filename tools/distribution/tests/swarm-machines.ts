@@ -71,8 +71,8 @@ export class SwarmMachines {
   /** For PATH: has an `ssh` that can log in. */
   readonly bin: string;
 
-  /** @param isPersistent their engines keep their data when they restart, which is slower */
-  static async start(stage: Stage, names: readonly string[], isPersistent: boolean): Promise<SwarmMachines> {
+  /** The first machine gets Rollcall's images, which is faster than shipping them. The others still need that. */
+  static async start(stage: Stage, names: readonly string[]): Promise<SwarmMachines> {
     const [options, image, network, sockets] = await Promise.all([
       newestEngineOptions(stage),
       hostImage(stage),
@@ -80,10 +80,13 @@ export class SwarmMachines {
       stage.directory(),
     ]);
     const shared = `${sockets}:${SOCKETS}`;
-    const start = async (name: string) => {
+    // The sshd keeps the engines' data mounted, so that it survives their restarts without waiting for a disk.
+    const volumes = await Promise.all(names.map((name) => stage.memoryVolume(name)));
+    const binds = [shared, ...volumes.map((volume) => `${volume}:/data/${volume}`)];
+    const start = async (name: string, index: number) => {
       const engine = await NestedEngine.start(stage, {
         ...options,
-        ...(isPersistent && { dataDirectory: await stage.directory() }),
+        dataDirectory: volumes[index] as string,
         network,
         hostname: name,
         aliases: [`${name}.rollcall.test`],
@@ -91,10 +94,12 @@ export class SwarmMachines {
         binds: [...options.binds, shared],
         flags: `${options.flags} --host unix://${SOCKETS}/${name}.sock`,
       });
+      if (index === 0)
+        await engine.load(await stage.docker.getImages({ names: ['rollcall/haproxy', 'rollcall/runtime'] }));
       return new Machine(name, engine, sockets);
     };
     const [sshd, ...machines] = await Promise.all([
-      stage.run({ image, cmd: SSHD, network, ports: [22], binds: [shared] }),
+      stage.run({ image, cmd: SSHD, network, ports: [22], binds }),
       ...names.map(start),
     ]);
     return new SwarmMachines(

@@ -15,6 +15,8 @@ export async function removeLeftovers(docker: Docker): Promise<void> {
     // 403: a container that is being removed still uses it. The next stage removes it.
     await docker.getNetwork(Id).remove().catch(ignoreStatus(403, 404));
   }
+  for (const { Name } of left((await docker.listVolumes({ filters })).Volumes ?? []))
+    await docker.getVolume(Name).remove().catch(ignoreStatus(404, 409));
   await withImageLock(async () => {
     for (const { Id } of left(await docker.listImages({ filters }))) {
       await docker.getImage(Id).remove({ force: true }).catch(ignoreStatus(404, 409));

@@ -32,6 +32,7 @@ export class Stage {
   readonly #containers: Container[] = [];
   readonly #networks: Network[] = [];
   readonly #images: Image[] = [];
+  readonly #volumes: string[] = [];
   readonly #directories: string[] = [];
 
   /** @param name what is tested, in characters that are allowed in a container's name */
@@ -110,6 +111,15 @@ export class Stage {
     return directory;
   }
 
+  /** Creates a tmpfs volume, which keeps its files for as long as a running container mounts it. @returns its name */
+  async memoryVolume(name: string): Promise<string> {
+    const Name = `${this.id}-${name}`;
+    const DriverOpts = { type: 'tmpfs', device: 'tmpfs' };
+    await this.docker.createVolume({ Name, DriverOpts, Labels: this.labels });
+    this.#volumes.push(Name);
+    return Name;
+  }
+
   /** Removes everything. The stage can be used again after it. */
   async close(): Promise<void> {
     await Promise.all(
@@ -118,6 +128,7 @@ export class Stage {
         .map((container) => untilGone(() => container.remove({ force: true, v: true }))),
     );
     await Promise.all(this.#networks.splice(0).map((network) => untilGone(() => removeNetwork(network))));
+    for (const name of this.#volumes.splice(0)) await untilGone(() => this.docker.getVolume(name).remove());
     for (const image of this.#images.splice(0))
       await untilGone(() => withImageLock(() => image.remove({ force: true })));
     await Promise.all(

@@ -39,7 +39,7 @@ GOGC=400 exec dockerd --log-level warn --host unix:///var/run/docker.sock --host
 export interface NestedEngineOptions extends Omit<ContainerOptions, 'cmd' | 'privileged' | 'tmpfs'> {
   /** A script that runs before the engine starts. */
   readonly prepare?: string;
-  /** A directory of this machine for the engine's data, which then survives a restart of the container. */
+  /** A directory of this machine or a volume for the engine's data, which then survives a restart of the container. */
   readonly dataDirectory?: string;
   /** Further arguments for dockerd. */
   readonly flags?: string;
