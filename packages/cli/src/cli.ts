@@ -5,7 +5,7 @@ import { runCommand } from './commands/parser/run.ts';
 import { Suggestions } from './commands/parser/suggestions.ts';
 import type { Host } from './host.ts';
 import { CliError, CommandExit, EXIT } from './model/errors.ts';
-import { unmarked } from './model/verbatim.ts';
+import { commandLine, msg } from './model/message.ts';
 import { clearLine } from './output/terminal-progress.ts';
 import { createPaint } from './output/text.ts';
 
@@ -39,14 +39,12 @@ export function report(
     stderr.write(`${paint('red', 'rollcall: internal error, please report it:')}\n${details}\n`);
     return EXIT.bug;
   }
-  const { message, code, advice, exitCode } = error;
+  const { message, code, adviceText: advice, exitCode } = error;
   if (message === '') return exitCode;
   const command = findCommand(words[0]);
-  const help = command ? `rollcall ${commandName(command)} --help` : 'rollcall --help';
-  const lines = code === 'USAGE' ? [...advice, `See \`${help}\`.`] : advice;
-  stderr.write(`${paint('red', 'rollcall:')} ${unmarked(message)} ${paint('gray', `[${code}]`)}\n`);
-  // Indented lines quote another program's output.
-  for (const line of lines)
-    stderr.write(`  ${line.startsWith(' ') ? unmarked(line) : suggestions.rewrite(line)}\n`);
+  const help = command ? commandLine(`${commandName(command)} --help`) : commandLine('--help');
+  const lines = code === 'USAGE' ? [...advice, msg`See \`${help}\`.`] : advice;
+  stderr.write(`${paint('red', 'rollcall:')} ${message} ${paint('gray', `[${code}]`)}\n`);
+  for (const line of lines) stderr.write(`  ${suggestions.render(line)}\n`);
   return exitCode;
 }

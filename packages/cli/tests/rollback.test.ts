@@ -146,7 +146,7 @@ it("a node that does not become ready is reported with the app's lines and the o
   // The timeout must not expire before the app has started, so only a second command, which resumes the first, has one.
   const first = cluster.start('up', ...change);
   await until("the app to reject the check's host", () => cluster.ps(), {
-    accept: ({ problems }) => problems.some(({ problem }) => problem.includes('with 400')),
+    accept: ({ problems }) => problems.some(({ problem }) => String(problem).includes('with 400')),
     everyMs: 1_000,
   });
   first.interrupt();

@@ -20,7 +20,7 @@ const ENGINES = {
 async function warnings(name: keyof typeof ENGINES, bind: string, networks = ['blue', 'blue-ipv6']) {
   const engine = { platform: async () => ENGINES[name] } as Engine;
   const balancer = { ...foundBalancer('ha', { bind, http: 80, stats: 1936 }), networks };
-  return await clientAddressWarnings({ name: 'blue', engine, containers: [balancer] });
+  return (await clientAddressWarnings({ name: 'blue', engine, containers: [balancer] })).map(String);
 }
 
 it.each([

@@ -1,4 +1,5 @@
 import type { EnginePlatform } from '../engine/engine.ts';
+import { msg, suggest, type Text } from '../model/message.ts';
 import { acceptsRemoteIpv6, ipv6NetworkName, isLoopback } from '../model/networks.ts';
 import type { Cluster } from './cluster.ts';
 
@@ -10,18 +11,17 @@ export async function clientAddressWarnings({
   name,
   engine,
   containers,
-}: Omit<Cluster, 'all'>): Promise<string[]> {
+}: Omit<Cluster, 'all'>): Promise<Text[]> {
   const exposed = containers.filter(({ spec }) => spec?.published && !isLoopback(spec.published.bind));
   if (exposed.length === 0) return [];
   const platform = await engine.platform();
   const proxied = proxyWarning(platform);
   if (proxied !== undefined) return [proxied];
   const ipv6 = exposed.filter(({ spec }) => spec?.published && acceptsRemoteIpv6(spec.published));
-  const warnings: string[] = [];
+  const warnings: Text[] = [];
   if (ipv6.some(({ networks }) => !networks.includes(ipv6NetworkName(name)))) {
     warnings.push(
-      `the balancers have no IPv6 network, which hides the addresses of IPv6 clients. ${CONSEQUENCE} ` +
-        'Run `rollcall up` to recreate the balancers with one.',
+      msg`the balancers have no IPv6 network, which hides the addresses of IPv6 clients. ${CONSEQUENCE} Run ${suggest('up')} to recreate the balancers with one.`,
     );
   }
   if (ipv6.length > 0 && !platform.hasIpv6Nat) {

@@ -1,5 +1,6 @@
 import { parseComposeOrigin } from '../model/compose-origin.ts';
 import { CliError } from '../model/errors.ts';
+import { msg, suggest } from '../model/message.ts';
 import type { Cluster } from './cluster.ts';
 
 /**
@@ -23,7 +24,7 @@ export async function rejectComposeCluster({ name, engine, containers, all }: Cl
     advice: [
       `Use Compose${directory === undefined ? '' : ` in ${directory}`}:`,
       `\`${compose} up -d --scale SERVICE=3\` starts or scales nodes.`,
-      '`rollcall deploy --compose` replaces changed nodes with zero downtime.',
+      msg`${suggest('deploy --compose')} replaces changed nodes with zero downtime.`,
       `\`${compose} down\` removes everything.`,
     ],
   });

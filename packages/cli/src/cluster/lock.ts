@@ -4,6 +4,7 @@ import type { Engine } from '../engine/engine.ts';
 import type { EngineContainer } from '../model/engine-container.ts';
 import { CliError } from '../model/errors.ts';
 import { LOCK_LABEL } from '../model/labels.ts';
+import { msg, suggest } from '../model/message.ts';
 import type { Progress } from '../model/progress.ts';
 import { type Holder, hasExited, parseHolder, thisProcess } from './holder.ts';
 
@@ -126,7 +127,7 @@ function takenOver(): CliError {
   return new CliError('CLUSTER_TAKEN_OVER', "another command has taken over the cluster's lock", {
     advice: [
       'This command missed its heartbeats, because the machine was suspended or the connection was lost.',
-      'Check the cluster with `rollcall ps`, then run the command again.',
+      msg`Check the cluster with ${suggest('ps')}, then run the command again.`,
     ],
   });
 }

@@ -3,6 +3,7 @@ import { displayName, type FoundContainer, liveBalancers } from '../model/contai
 import { CliError } from '../model/errors.ts';
 import { serviceFlag } from '../model/flags.ts';
 import { clusterNames } from '../model/labels.ts';
+import { commandLine, msg, suggest, type Text } from '../model/message.ts';
 import { newestNode, serviceNames, type TemplateContainer } from '../model/nodes.ts';
 import type { Cluster } from './cluster.ts';
 import { rejectComposeCluster } from './compose-guard.ts';
@@ -25,12 +26,12 @@ export function clusterAbsent(cluster: Cluster): CliError {
   });
 }
 
-export function absentClusterAdvice(cluster: Cluster): string[] {
-  return [...otherClusters(cluster), `Start it with \`${clusterStartCommand(cluster)}\`.`];
+export function absentClusterAdvice(cluster: Cluster): Text[] {
+  return [...otherClusters(cluster), msg`Start it with \`${clusterStartCommand(cluster)}\`.`];
 }
 
-function clusterStartCommand({ hasAppFile }: Cluster): string {
-  return hasAppFile ? 'rollcall deploy' : 'rollcall up';
+function clusterStartCommand({ hasAppFile }: Cluster): Text {
+  return hasAppFile ? commandLine('deploy') : commandLine('up');
 }
 
 export function otherClusters({ all }: Cluster): string[] {
@@ -71,7 +72,7 @@ export function findTemplate({ name, containers }: Cluster, service: string): Te
   throw new CliError('SERVICE_UNKNOWN', `${problem}${didYouMean(service, services)}`, {
     advice: [
       ...(services.length > 0 ? [`Services: ${services.join(', ')}. Choose one with --service.`] : []),
-      `Create the service with \`rollcall up${serviceFlag(service)}\`. To change an added container, use \`rollcall add\`.`,
+      msg`Create the service with ${suggest(`up${serviceFlag(service)}`)}. To change an added container, use ${suggest('add')}.`,
     ],
   });
 }
@@ -85,6 +86,6 @@ export function requireBalancer(cluster: Cluster): void {
   const { name, containers } = cluster;
   if (liveBalancers(containers).length > 0) return;
   throw new CliError('NODE_DOWN', `the cluster "${name}" has no running balancer`, {
-    advice: `Start one with \`${clusterStartCommand(cluster)}\`.`,
+    advice: msg`Start one with \`${clusterStartCommand(cluster)}\`.`,
   });
 }

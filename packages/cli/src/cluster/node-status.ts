@@ -6,10 +6,8 @@ import { execProgram } from '../engine/exec-program.ts';
 import { type PolledProgram, pollProgram } from '../engine/poll-program.ts';
 import { type FoundContainer, liveBalancers } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
-import { verbatim } from '../model/verbatim.ts';
+import { msg, suggest } from '../model/message.ts';
 
-/** A text that may quote an app, a template or a setting. */
-const quoting = v.pipe(v.string(), v.transform(verbatim));
 const phase = v.picklist(['starting', 'running', 'draining', 'drained', 'stopped']);
 /**
  * The part of a node's status that the CLI reads. Other fields are ignored, because the image may be older or newer.
@@ -30,7 +28,7 @@ const nodeStatus = v.looseObject({
     }),
   ),
   services: v.fallback(v.array(v.looseObject({ name: v.string(), up: v.boolean(), since: v.number() })), []),
-  problem: v.exactOptional(quoting),
+  problem: v.exactOptional(v.string()),
   roleStatus: v.unknown(),
 });
 
@@ -128,20 +126,20 @@ const balancerViewSchema = v.object({
       service: v.string(),
       routes: v.array(v.string()),
       inMaintenance: v.exactOptional(v.literal(true)),
-      refusedSettings: v.exactOptional(v.array(v.object({ setting: v.string(), reason: quoting }))),
+      refusedSettings: v.exactOptional(v.array(v.object({ setting: v.string(), reason: v.string() }))),
     }),
   ),
-  refused: v.array(v.object({ name: v.string(), reason: quoting })),
+  refused: v.array(v.object({ name: v.string(), reason: v.string() })),
   refusedClaims: v.array(
     v.object({
       service: v.string(),
       route: v.string(),
-      reason: quoting,
+      reason: v.string(),
       heldBy: v.exactOptional(v.string()),
     }),
   ),
   acceptsHeldPorts: v.exactOptional(v.boolean()),
-  templateProblem: v.exactOptional(quoting),
+  templateProblem: v.exactOptional(v.string()),
   https: v.exactOptional(
     v.object({
       hosts: v.array(
@@ -160,7 +158,7 @@ const balancerViewSchema = v.object({
       problem: v.exactOptional(v.string()),
     }),
   ),
-  stories: v.record(v.string(), v.array(v.object({ at: v.string(), what: v.string(), cause: quoting }))),
+  stories: v.record(v.string(), v.array(v.object({ at: v.string(), what: v.string(), cause: v.string() }))),
 });
 
 /** Views by balancer. A value is undefined if the balancer has none yet, or has an incompatible one. */
@@ -188,6 +186,6 @@ export async function setDrained(
   if (result?.exitCode === 0) return;
   const why = result ? result.stderr.trim() : 'its container is no longer running';
   throw new CliError('NODE_DOWN', `could not signal ${node}: ${why}`, {
-    advice: `See \`rollcall why ${node}\`.`,
+    advice: msg`See ${suggest(`why ${node}`)}.`,
   });
 }

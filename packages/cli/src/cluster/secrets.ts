@@ -10,6 +10,7 @@ import type { Engine } from '../engine/engine.ts';
 import type { Environment, FoundContainer, Spec } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
 import { serviceFlag } from '../model/flags.ts';
+import { commandLine, msg } from '../model/message.ts';
 import { SECRETS_DIRECTORY } from '../model/mounts.ts';
 import type { SecretFile } from '../model/run-options.ts';
 
@@ -95,10 +96,10 @@ export async function collectSecrets(
       const text = await knownText(name, version, containers, engine);
       if (!text) {
         const command = isFromFile
-          ? 'rollcall deploy'
-          : `rollcall up${serviceFlag(service)} --secret id=${name},src=FILE`;
+          ? commandLine('deploy')
+          : commandLine(`up${serviceFlag(service)} --secret id=${name},src=FILE`);
         throw new CliError('SECRET_ABSENT', `the secret "${name}" no longer exists in any container`, {
-          advice: `Provide it again: \`${command}\`.`,
+          advice: msg`Provide it again: \`${command}\`.`,
         });
       }
       texts.set(version, text);

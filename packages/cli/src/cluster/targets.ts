@@ -2,6 +2,7 @@
 import { didYouMean } from '../model/closest.ts';
 import { displayName, type FoundContainer, isLive } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
+import { msg, suggest } from '../model/message.ts';
 import { isAnonymous, type Mount } from '../model/mounts.ts';
 import type { TemplateContainer } from '../model/nodes.ts';
 import { allContainers, type Cluster } from './cluster.ts';
@@ -42,8 +43,8 @@ export function findRunningTarget(cluster: Cluster, name: string, preferredHost?
   throw new CliError('NODE_DOWN', `${name} is not running (${state})`, {
     advice:
       service === undefined || isByHand
-        ? 'See `rollcall ps`.'
-        : `To use a new container instead, run \`rollcall run ${service} -- COMMAND\`.`,
+        ? msg`See ${suggest('ps')}.`
+        : msg`To use a new container instead, run ${suggest(`run ${service} -- COMMAND`)}.`,
   });
 }
 
@@ -55,7 +56,7 @@ export function findRunningTarget(cluster: Cluster, name: string, preferredHost?
  */
 export function findRunTemplate(cluster: Cluster, name: string): TemplateContainer {
   const containers = findTargets(cluster, name).filter(({ service, spec }) => service === name && !spec?.app);
-  const execAdvice = `To use its running container, run \`rollcall exec ${name} -- COMMAND\`.`;
+  const execAdvice = msg`To use its running container, run ${suggest(`exec ${name} -- COMMAND`)}.`;
   const [data] = containers.flatMap(mountsInExclusiveUse);
   if (data) {
     const problem = `${name} is running and writes to ${data.path}, where a second container could corrupt its data`;

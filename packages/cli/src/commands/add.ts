@@ -138,7 +138,7 @@ export const add = defineCommand({
     const result = isUnchanged ? ' (no changes)' : '';
     const headline = `${node} is in rotation: port ${spec.env['ROLLCALL_PORT']} of ${app.name}${result}`;
     const next = ['ps', `remove ${node}`];
-    host.stdout.write(
+    host.print(
       resultText(headline, overview, next, createPaint(host.stdout), {
         service: spec.service,
         engineHost: engine.host,

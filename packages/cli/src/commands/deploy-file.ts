@@ -88,7 +88,7 @@ export async function deployFile(
     return await warnIfUpgradeDue(found, host);
   }
   const [overview, now] = await Promise.all([orchestrator.status(), orchestrator.read()]);
-  stdout.write(appResultText(headline, overview, engine.host, paint));
+  host.print(appResultText(headline, overview, engine.host, paint));
   for (const warning of await clientAddressWarnings(now)) progress.warn(warning);
   await warnIfUpgradeDue(now, host);
 }

@@ -11,6 +11,7 @@ import { nodeImage } from '../images/wrap/node-image.ts';
 import { type FoundContainer, isLive } from '../model/container.ts';
 import { counted } from '../model/counted.ts';
 import { CliError } from '../model/errors.ts';
+import { msg, suggest } from '../model/message.ts';
 import { currentPrefix, groupBySlot, serviceNodes } from '../model/nodes.ts';
 import { DEFAULT_SERVICE } from '../model/service-variables.ts';
 import { confirm, confirmAt } from './confirm.ts';
@@ -144,7 +145,7 @@ async function requireProject(
   throw new CliError('USAGE', 'IMAGE is missing', {
     advice:
       service === undefined
-        ? 'To deploy without an image, you need a Compose file with x-rollcall. Create one with `rollcall init`.'
+        ? msg`To deploy without an image, you need a Compose file with x-rollcall. Create one with ${suggest('init')}.`
         : 'To deploy the Compose file, omit --service. Only the services that changed are replaced.',
   });
 }
@@ -164,7 +165,7 @@ async function rejectServiceAsImage(
   if (name === target && (await engine.imageId(name)) !== undefined) return;
   throw new CliError('USAGE', `"${name}" is a service in the Compose file, but \`deploy\` expects an image`, {
     advice: [
-      'Run `rollcall deploy`, which replaces only the services that changed.',
+      msg`Run ${suggest('deploy')}, which replaces only the services that changed.`,
       `To deploy an image with that name to ${target}, add its tag, as in ${name}:latest.`,
     ],
   });

@@ -5,6 +5,7 @@ import { requireAnyNodes } from '../cluster/unmanaged.ts';
 import type { RolloutOptions } from '../deploy/context.ts';
 import { displayName, type FoundContainer, isLive } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
+import { msg, suggest, type Text } from '../model/message.ts';
 import { drainText } from '../output/drain-text.ts';
 import { openCluster } from './open-cluster.ts';
 import { clusterOptions, node, readyTimeout, target } from './options/common-options.ts';
@@ -47,7 +48,7 @@ export const drain = defineCommand({
       host.stdout.write(`${title} is in rotation\n`);
     } else {
       host.stdout.write(`${drainText(title, await orchestrator.drain(container))}\n`);
-      host.stderr.write(undoHint(title));
+      host.stderr.write(host.render(undoHint(title)));
     }
   },
 });
@@ -67,11 +68,11 @@ async function drainHost(
   host.stdout.write(
     `${name} is drained${remaining.length > 0 ? `, and still runs ${remaining.join(', ')}` : ''}\n`,
   );
-  host.stderr.write(undoHint(`--host ${name}`));
+  host.stderr.write(host.render(undoHint(`--host ${name}`)));
 }
 
-function undoHint(target: string): string {
-  return `To undo this, run \`rollcall drain ${target} --undo\`.\n`;
+function undoHint(target: string): Text {
+  return msg`To undo this, run ${suggest(`drain ${target} --undo`)}.\n`;
 }
 
 function requireDrainable(container: FoundContainer): void {
@@ -82,6 +83,6 @@ function requireDrainable(container: FoundContainer): void {
   }
   if (isLive(container)) return;
   throw new CliError('NODE_DOWN', `${node} is not running (${state})`, {
-    advice: `It receives no requests. Start it with \`${startCommand(container)}\`.`,
+    advice: msg`It receives no requests. Start it with \`${startCommand(container)}\`.`,
   });
 }

@@ -23,7 +23,6 @@ export const exec = defineCommand({
     ['Back up a database', 'rollcall exec db -- pg_dump -U postgres > backup.sql'],
   ],
   locks: false,
-  isVerbatim: true,
   async run(values, host) {
     const orchestrator = await openCluster(values, host);
     const found = await requireAnyNodes(await orchestrator.read());

@@ -5,6 +5,7 @@ import { dependentContainers, ownNames } from '../images/removable.ts';
 import { wantedBuild } from '../images/wanted-build.ts';
 import { buildText, isCurrent } from '../model/build.ts';
 import { CliError } from '../model/errors.ts';
+import { msg, suggest } from '../model/message.ts';
 import { VERSION } from '../model/version.ts';
 import { filePath } from './options/common-options.ts';
 import { required, single } from './options/options.ts';
@@ -85,8 +86,7 @@ async function load(file: string | undefined, host: CommandHost): Promise<void> 
   const foreign = foreignArchitecture(archived, native);
   if (foreign !== undefined) {
     host.progress.warn(
-      `${path} has images for ${foreign}, but the engine runs on ${native}. They only run there with ` +
-        `emulation; for native images, run \`rollcall images save\` with an ${native} engine.`,
+      msg`${path} has images for ${foreign}, but the engine runs on ${native}. They only run there with emulation; for native images, run ${suggest('images save')} with an ${native} engine.`,
     );
   }
   const { progress } = host;
@@ -96,7 +96,7 @@ async function load(file: string | undefined, host: CommandHost): Promise<void> 
   host.stdout.write(`loaded the images of version ${VERSION}\n`);
 }
 
-const SAVE_AGAIN = `Create the archive with \`rollcall images save FILE\` of version ${VERSION}, installed from the same package or commit.`;
+const SAVE_AGAIN = msg`Create the archive with ${suggest('images save FILE')} of version ${VERSION}, installed from the same package or commit.`;
 
 async function remove(file: string | undefined, host: CommandHost): Promise<void> {
   if (file !== undefined) throw new CliError('USAGE', '`images remove` takes no file');
@@ -106,7 +106,7 @@ async function remove(file: string | undefined, host: CommandHost): Promise<void
   const users = dependentContainers(names, all, containers);
   if (users.length > 0) {
     throw new CliError('IMAGE_IN_USE', `Rollcall's images are in use by containers: ${users.join(', ')}`, {
-      advice: 'Remove clusters with `rollcall down`, and other containers with `docker rm`.',
+      advice: msg`Remove clusters with ${suggest('down')}, and other containers with \`docker rm\`.`,
     });
   }
   for (const name of names) await engine.removeImage(name);
@@ -116,6 +116,6 @@ async function remove(file: string | undefined, host: CommandHost): Promise<void
 function requiredFile(file: string | undefined, action: string): string {
   if (file !== undefined) return file;
   throw new CliError('USAGE', 'FILE is missing', {
-    advice: `For example: \`rollcall images ${action} rollcall.tar.gz\`.`,
+    advice: msg`For example: ${suggest(`images ${action} rollcall.tar.gz`)}.`,
   });
 }

@@ -4,6 +4,7 @@ import { engineHost } from '../deploy/app/file/extension.ts';
 import { initAppFile } from '../deploy/init/init.ts';
 import { remainingProblems } from '../deploy/init/remaining-problems.ts';
 import { CliError } from '../model/errors.ts';
+import { msg, suggest } from '../model/message.ts';
 import { NO_PORT } from '../model/service-variables.ts';
 import { createPaint, list } from '../output/text.ts';
 import { clusterOptions, routes, target } from './options/common-options.ts';
@@ -68,7 +69,7 @@ export const init = defineCommand({
     }
     for (const warning of warnings) progress.warn(warning);
     const problems = await remainingProblems(values.file, isForServer, host);
-    stdout.write(list('Fix these problems before you deploy:', problems, createPaint(stdout)));
-    stdout.write(`Next, review ${file} and run \`rollcall deploy\`.\n`);
+    host.print(list('Fix these problems before you deploy:', problems, createPaint(stdout)));
+    host.print(msg`Next, review ${file} and run ${suggest('deploy')}.\n`);
   },
 });

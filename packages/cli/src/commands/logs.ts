@@ -49,7 +49,6 @@ export const logs = defineCommand({
     ["Show the balancer's warnings", 'rollcall logs ha | grep \'"level":"warn"\''],
   ],
   locks: false,
-  isVerbatim: true,
   async run(values, host) {
     const orchestrator = await openCluster(values, host);
     const found = await requireAnyNodes(await orchestrator.read());

@@ -3,6 +3,7 @@ import { balancerViews, readBalancers } from '../cluster/node-status.ts';
 import { serviceLines } from '../cluster/overview/services.ts';
 import { liveBalancers } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
+import { msg, suggest } from '../model/message.ts';
 import { openCluster } from './open-cluster.ts';
 import { clusterOptions, serviceName } from './options/common-options.ts';
 import { flag, required } from './options/options.ts';
@@ -53,7 +54,7 @@ export const maintenance = defineCommand({
       throw new CliError('NODE_DOWN', `a balancer could not change the maintenance mode: ${problem}`, {
         advice: problem.includes('the limit of')
           ? 'First take another service out of maintenance mode, with --undo.'
-          : 'Older balancers do not support maintenance mode. Run `rollcall upgrade`.',
+          : msg`Older balancers do not support maintenance mode. Run ${suggest('upgrade')}.`,
       });
     }
     host.stdout.write(undo ? `${service} is out of maintenance\n` : `${service} is in maintenance\n`);

@@ -5,6 +5,7 @@ import { SingleHostOrchestrator } from '../deploy/single-host.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Host } from '../host.ts';
 import { CliError } from '../model/errors.ts';
+import { msg, suggest } from '../model/message.ts';
 import { RECREATE_ADVICE } from '../model/swarm.ts';
 import type { clusterOptions } from './options/common-options.ts';
 import type { ValuesOf } from './options/options.ts';
@@ -61,7 +62,7 @@ export async function connectToOrchestrator(
 export function requireSingleHost({ swarm }: Orchestrator, command: string): void {
   if (!swarm) return;
   throw new CliError('USAGE', `\`rollcall ${command}\` does not work on a Swarm`, {
-    advice: 'Change the Compose file, and run `rollcall deploy`.',
+    advice: msg`Change the Compose file, and run ${suggest('deploy')}.`,
   });
 }
 

@@ -1,6 +1,7 @@
 import { clientAddressWarnings } from '../cluster/client-addresses.ts';
 import { absentClusterAdvice } from '../cluster/lookup.ts';
 import { warnIfUpgradeDue } from '../images/running-builds.ts';
+import { joinText } from '../model/message.ts';
 import { overviewText } from '../output/overview-text.ts';
 import { createPaint } from '../output/text.ts';
 import { openCluster } from './open-cluster.ts';
@@ -32,8 +33,13 @@ export const ps = defineCommand({
     const overview = await orchestrator.status(found);
     if (asJson) host.printJson(overview);
     else if (overview.nodes.length > 0)
-      stdout.write(overviewText(overview, new Date(), createPaint(stdout), found.engine.host));
-    else stderr.write([`there is no cluster "${found.name}"`, ...absentClusterAdvice(found), ''].join('\n'));
+      host.print(overviewText(overview, new Date(), createPaint(stdout), found.engine.host));
+    else
+      stderr.write(
+        host.render(
+          joinText([`there is no cluster "${found.name}"`, ...absentClusterAdvice(found), ''], '\n'),
+        ),
+      );
     for (const warning of await clientAddressWarnings(found)) progress.warn(warning);
     await warnIfUpgradeDue(found, host);
   },

@@ -2,6 +2,7 @@ import { requireCluster } from '../cluster/lookup.ts';
 import { serviceContainers } from '../deploy/converge/target.ts';
 import { History, KEPT_RELEASES } from '../deploy/releases/history.ts';
 import { runsRelease } from '../deploy/releases/release.ts';
+import { msg, suggest } from '../model/message.ts';
 import { releaseLine, releasesText } from '../output/releases-text.ts';
 import { createPaint } from '../output/text.ts';
 import { openCluster } from './open-cluster.ts';
@@ -29,8 +30,7 @@ export const releases = defineCommand({
     else stderr.write(`${found.name} has no releases yet; the next deploy records one\n`);
     if (current && !runsRelease(serviceContainers(found), current, 'backend')) {
       progress.warn(
-        `the nodes differ from release ${current.number}: a deploy is running or was interrupted, or a service was removed. ` +
-          '`rollcall rollback` returns to that release.',
+        msg`the nodes differ from release ${current.number}: a deploy is running or was interrupted, or a service was removed. ${suggest('rollback')} returns to that release.`,
       );
     }
   },

@@ -3,6 +3,7 @@ import { createContext } from '../deploy/context.ts';
 import { remove as removeContainer } from '../deploy/reconcile/lifecycle.ts';
 import { disconnectApps } from '../deploy/reconcile/sidecars.ts';
 import { CliError } from '../model/errors.ts';
+import { msg, suggest } from '../model/message.ts';
 import { openCluster } from './open-cluster.ts';
 import { clusterOptions, node } from './options/common-options.ts';
 import { required } from './options/options.ts';
@@ -25,7 +26,7 @@ export const remove = defineCommand({
     const app = sidecar.spec?.app;
     if (!app) {
       throw new CliError('USAGE', `${node} was not added with \`rollcall add\``, {
-        advice: 'Use `rollcall scale N` to remove nodes, or `rollcall up --balancers N` to remove balancers.',
+        advice: msg`Use ${suggest('scale N')} to remove nodes, or ${suggest('up --balancers N')} to remove balancers.`,
       });
     }
     await removeContainer(sidecar, 'app removed from the cluster', await createContext(found, host));

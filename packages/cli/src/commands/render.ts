@@ -35,7 +35,6 @@ export const render = defineCommand({
     ['Render a TCP service', 'rollcall render --tcp db=5432 --node db/db1=10.0.0.8:5432'],
   ],
   locks: false,
-  isVerbatim: true,
   async run({ template, 'print-template': isTemplate, node, tcp, 'admin-port': adminPort }, { stdout }) {
     const { builtInTemplate, exampleValues, renderConfiguration } = await import('@rollcall/haproxy-handler');
     if (isTemplate) {

@@ -9,6 +9,7 @@ import { planRestoration } from '../deploy/releases/restore.ts';
 import { rollbackRisks } from '../deploy/risks/deploy.ts';
 import { warnIfUpgradeDue } from '../images/running-builds.ts';
 import { CliError } from '../model/errors.ts';
+import { msg, suggest } from '../model/message.ts';
 import { risksText, rollbackPlanText } from '../output/plan-text.ts';
 import { createPaint } from '../output/text.ts';
 import { confirmAt } from './confirm.ts';
@@ -30,7 +31,7 @@ export const rollback = defineCommand({
     release: single({
       description: 'Number of the release, as shown by `rollcall releases`',
       allowed: 'the number of a release',
-      hint: () => 'A rollback applies to all services. `rollcall releases` lists the numbers.',
+      hint: () => msg`A rollback applies to all services. ${suggest('releases')} lists the numbers.`,
       read: (text) => (/^v?\d{1,9}$/i.test(text) ? Number(text.replace(/^v/i, '')) : undefined),
     }),
     'dry-run': dryRun,
@@ -96,7 +97,7 @@ async function chooseRelease(
   throw new CliError('RELEASE_UNKNOWN', `the cluster "${cluster.name}" ${problem}`, {
     advice:
       releases.length > 0
-        ? `Releases: ${releases.map(({ number }) => number).join(', ')}. See \`rollcall releases\`.`
+        ? msg`Releases: ${releases.map(({ number }) => number).join(', ')}. See ${suggest('releases')}.`
         : [],
   });
 }

@@ -24,7 +24,6 @@ export const run = defineCommand({
     ['Run a task with an extra variable', 'rollcall run web -e DRY_RUN=1 -- bin/cleanup'],
   ],
   locks: false,
-  isVerbatim: true,
   async run(values, host) {
     const orchestrator = await openCluster(values, host);
     const found = await requireCluster(await orchestrator.read());

@@ -4,6 +4,7 @@ import { History } from '../deploy/releases/history.ts';
 import { nodeRisks } from '../deploy/risks/services.ts';
 import { counted } from '../model/counted.ts';
 import { MAX_NODES } from '../model/defaults.ts';
+import { msg, suggest, type Text } from '../model/message.ts';
 import { currentPrefix } from '../model/nodes.ts';
 import { DEFAULT_SERVICE } from '../model/service-variables.ts';
 import { confirmAt } from './confirm.ts';
@@ -53,15 +54,14 @@ export const scale = defineCommand({
     host.stdout.write(`${found.name} ${verb} ${counted(count, `${service} node`)}\n`);
     if (spec.isFromFile) {
       host.progress.warn(
-        `a Compose file defines ${service}, so the next \`rollcall deploy\` uses the number of nodes in that file ` +
-          '(deploy.replicas).',
+        msg`a Compose file defines ${service}, so the next ${suggest('deploy')} uses the number of nodes in that file (deploy.replicas).`,
       );
     }
   },
 });
 
 /** Other tools take `scale web 3` or `scale web=3`. */
-function serviceHint(text: string): string | undefined {
+function serviceHint(text: string): Text | undefined {
   const [, service, count = 'NODES'] = /^([a-z][\w.-]*)(?:=(\d+))?$/i.exec(text) ?? [];
-  return service && `To scale a service, run \`rollcall scale ${count} --service ${service}\`.`;
+  return service && msg`To scale a service, run ${suggest(`scale ${count} --service ${service}`)}.`;
 }

@@ -17,6 +17,7 @@ import { counted } from '../model/counted.ts';
 import { MAX_NODES } from '../model/defaults.ts';
 import { CliError } from '../model/errors.ts';
 import { serviceFlag } from '../model/flags.ts';
+import { msg, suggest } from '../model/message.ts';
 import { serviceNodes } from '../model/nodes.ts';
 import { DEFAULT_SERVICE } from '../model/service-variables.ts';
 import { resultText } from '../output/result-text.ts';
@@ -114,7 +115,7 @@ export const up = defineCommand({
     const found = await orchestrator.read();
     if (location.isFromFile && values.cluster === undefined && found.containers.length === 0) {
       throw new CliError('USAGE', `a Compose file describes the cluster "${found.name}"`, {
-        advice: 'Start it with `rollcall deploy`. To start another cluster, name it with --cluster.',
+        advice: msg`Start it with ${suggest('deploy')}. To start another cluster, name it with --cluster.`,
       });
     }
     await rejectComposeCluster(found);
@@ -175,9 +176,7 @@ export const up = defineCommand({
     const [first] = services;
     const next = first ? ['ps', `scale ${first.count + 2}${serviceFlag(first.service)}`] : ['ps'];
     const headline = `${name} is up: ${counts.join(', ')}${isChanged ? '' : ' (no changes)'}`;
-    host.stdout.write(
-      resultText(headline, overview, next, createPaint(host.stdout), { engineHost: engine.host }),
-    );
+    host.print(resultText(headline, overview, next, createPaint(host.stdout), { engineHost: engine.host }));
     for (const warning of await clientAddressWarnings(await orchestrator.read())) host.progress.warn(warning);
   },
 });

@@ -4,6 +4,7 @@ import { upgradedCluster } from '../deploy/desired/upgraded.ts';
 import { notUpgraded } from '../images/not-upgraded.ts';
 import { type OtherBuild, otherBuilds, otherBuildsText } from '../images/running-builds.ts';
 import { CliError } from '../model/errors.ts';
+import { msg } from '../model/message.ts';
 import { VERSION } from '../model/version.ts';
 import { resultText } from '../output/result-text.ts';
 import { createPaint, list } from '../output/text.ts';
@@ -49,10 +50,10 @@ export const upgrade = defineCommand({
     const outcome = notes.length > 0 ? incomplete : `${found.name} runs Rollcall ${VERSION}`;
     const paint = createPaint(host.stdout);
     const headline = `${outcome}${isChanged ? '' : ' (no changes)'}`;
-    host.stdout.write(
+    host.print(
       resultText(headline, await orchestrator.status(), ['ps'], paint, { engineHost: now.engine.host }),
     );
-    if (notes.length > 0) host.stdout.write(`\n${list('Not upgraded', notes, paint)}`);
+    if (notes.length > 0) host.print(msg`\n${list('Not upgraded', notes, paint)}`);
   },
 });
 

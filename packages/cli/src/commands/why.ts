@@ -20,6 +20,7 @@ import { requireAnyNodes } from '../cluster/unmanaged.ts';
 import { notReady } from '../deploy/readiness/not-ready.ts';
 import { displayName, type FoundContainer, isLive, liveBalancers } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
+import { joinText, msg, suggest, type Text } from '../model/message.ts';
 import { isAddress, reportOn, reportText, urlOf } from '../output/address-text.ts';
 import { routesText } from '../output/overview-text.ts';
 import { table } from '../output/text.ts';
@@ -71,7 +72,7 @@ export const why = defineCommand({
     const now = await currentState(node, container, balancers, found);
     const service = serviceOf(node, container, balancers);
     if (asJson) host.printJson({ node, service: service ?? null, story, now });
-    else host.stdout.write(historyText(story, service, now));
+    else host.print(historyText(story, service, now));
   },
 });
 
@@ -97,7 +98,7 @@ async function reportFor(address: string, { engine, containers }: Cluster) {
     if (state) return reportOn(address, state, balancerView(status));
   }
   throw new CliError('NODE_DOWN', 'no balancer reported its routes', {
-    advice: 'Check that a balancer is running. Older balancers do not report routes: run `rollcall upgrade`.',
+    advice: msg`Check that a balancer is running. Older balancers do not report routes: run ${suggest('upgrade')}.`,
   });
 }
 
@@ -106,14 +107,14 @@ async function currentState(
   container: FoundContainer | undefined,
   balancers: Statuses,
   { engine }: Cluster,
-): Promise<string> {
+): Promise<Text> {
   if (!container)
     return `${node} has no container in this cluster: it was removed, or it runs on another host`;
   const isPlain = container.role === 'plain';
   if (isPlain && container.state === 'running') return `${node} is running as a plain container`;
   if (isPlain || !isLive(container)) {
     const problem = await describeProblem(engine, container, undefined);
-    return `${displayName(container)} is not running (${container.state})${problem === undefined ? '' : `: ${problem}`}`;
+    return msg`${displayName(container)} is not running (${container.state})${problem === undefined ? '' : msg`: ${problem}`}`;
   }
   const own = await readStatuses(engine, [container]);
   const [first] = notReady([container], balancers, own);
@@ -133,9 +134,9 @@ async function currentState(
     : [await describeProblem(engine, container, status)].filter((problem) => problem !== undefined);
   const undo =
     status?.phase === 'drained'
-      ? [`if you drained it, undo that with \`rollcall drain ${title} --undo\``]
+      ? [msg`if you drained it, undo that with ${suggest(`drain ${title} --undo`)}`]
       : [];
-  return `${title} ${isWorker ? 'is not ready' : 'is not in rotation'}: ${[first.why, ...kills, ...more, ...undo].join('; ')}`;
+  return msg`${title} ${isWorker ? 'is not ready' : 'is not in rotation'}: ${joinText([first.why, ...kills, ...more, ...undo], '; ')}`;
 }
 
 /** Returns a node's service with its routes; undefined for a balancer or an unknown service. */
@@ -150,12 +151,8 @@ function serviceOf(
   return serviceLines(container ? [container] : [], views).find(({ service }) => service === known?.service);
 }
 
-function historyText(
-  history: readonly HistoryEvent[],
-  service: ServiceLine | undefined,
-  now: string,
-): string {
+function historyText(history: readonly HistoryEvent[], service: ServiceLine | undefined, now: Text): Text {
   const rows = history.map(({ at, by, what, cause }) => [at, by, what, cause]);
-  const routes = service ? `Service: ${service.service}, ${routesText(service.routes)}\n` : '';
-  return `${table(['TIME', 'SEEN BY', 'EVENT', 'CAUSE'], rows)}\n${routes}Now: ${now}.\n`;
+  const routes = service ? msg`Service: ${service.service}, ${routesText(service.routes)}\n` : '';
+  return msg`${table(['TIME', 'SEEN BY', 'EVENT', 'CAUSE'], rows)}\n${routes}Now: ${now}.\n`;
 }

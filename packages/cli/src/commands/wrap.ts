@@ -1,5 +1,6 @@
 import type { AppPort } from '../engine/wrap-recipe.ts';
 import { wrap as wrapImage } from '../images/wrap/node-image.ts';
+import { commandLine } from '../model/message.ts';
 import { image } from './options/common-options.ts';
 import { required, single } from './options/options.ts';
 import { defineCommand } from './parser/command.ts';
@@ -40,7 +41,7 @@ export const wrap = defineCommand({
     const wrapped = await wrapImage(engine, name, {
       tag,
       port,
-      commandFor: (each) => `rollcall wrap ${name} --port ${each}`,
+      commandFor: (each) => commandLine(`wrap ${name} --port ${each}`),
       host,
     });
     host.stdout.write(`${wrapped.tag} ${wrapped.isReused ? 'is up to date' : `was built from ${name}`}\n`);

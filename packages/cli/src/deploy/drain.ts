@@ -6,6 +6,7 @@ import { stopSeconds } from '../engine/create-options.ts';
 import type { Engine } from '../engine/engine.ts';
 import { displayName, type FoundContainer } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
+import { msg, suggest } from '../model/message.ts';
 import type { DeployContext } from './context.ts';
 
 const POLL_MS = 100;
@@ -55,7 +56,7 @@ export async function untilDrained(
     }
     if (performance.now() >= deadline) {
       throw new CliError('NOT_DRAINED', `${node} did not drain within ${timeoutMs / 1000} s`, {
-        advice: `See \`rollcall logs ${node}\`.`,
+        advice: msg`See ${suggest(`logs ${node}`)}.`,
       });
     }
     const inFlight = balancers.map((each) => `${each.node}: ${each.inFlight ?? '?'} in flight`);

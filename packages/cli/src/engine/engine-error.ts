@@ -1,5 +1,6 @@
 import { SshError, statusOf } from '@rollcall/docker';
 import { CliError } from '../model/errors.ts';
+import { msg, suggest } from '../model/message.ts';
 
 const UNREACHABLE_CODES = new Set([
   'ECONNREFUSED',
@@ -33,7 +34,7 @@ export function engineError(host: string, what: string, error: unknown): CliErro
   }
   // The host had the address when the balancer was created, and has since moved to another network.
   const advice = /cannot assign requested address/i.test(words)
-    ? 'The host does not have that address. Choose another with `rollcall up --bind ADDRESS` or `--stats-bind ADDRESS`.'
+    ? msg`The host does not have that address. Choose another with ${suggest('up --bind ADDRESS')} or \`--stats-bind ADDRESS\`.`
     : [];
   return new CliError('ENGINE_FAILED', `the engine could not ${what}: ${words}`, { advice, cause: error });
 }

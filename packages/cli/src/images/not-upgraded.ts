@@ -1,12 +1,13 @@
 import type { Engine } from '../engine/engine.ts';
 import { isWrapped } from '../engine/wrap-label.ts';
 import type { FoundContainer } from '../model/container.ts';
+import { msg, suggest, type Text } from '../model/message.ts';
 import { ownName } from './own-images.ts';
 import { type OtherBuild, otherBuildsText } from './running-builds.ts';
 
 export interface NotUpgraded {
   /** The nodes, their version and the remedy. */
-  readonly text: string;
+  readonly text: Text;
   /** False if the user builds the image or manages the container, so that `upgrade` cannot replace it. */
   readonly isFailure: boolean;
 }
@@ -17,9 +18,9 @@ export async function notUpgraded(others: readonly OtherBuild[], engine: Engine)
   for (const { nodes, build } of others) {
     const remedies: NotUpgraded[] = [];
     for (const node of nodes) remedies.push(await remedyFor(node, engine));
-    for (const [text, isFailure] of new Map(remedies.map((each) => [each.text, each.isFailure]))) {
-      const affected = nodes.filter((_, index) => remedies[index]?.text === text);
-      lines.push({ text: `${otherBuildsText([{ nodes: affected, build }])}: ${text}`, isFailure });
+    for (const [key, { text, isFailure }] of new Map(remedies.map((each) => [String(each.text), each]))) {
+      const affected = nodes.filter((_, index) => String(remedies[index]?.text) === key);
+      lines.push({ text: msg`${otherBuildsText([{ nodes: affected, build }])}: ${text}`, isFailure });
     }
   }
   return lines;
@@ -30,15 +31,15 @@ async function remedyFor(
   engine: Engine,
 ): Promise<NotUpgraded> {
   const image = spec?.image ?? 'its image';
-  const manual = (text: string) => ({ text, isFailure: false });
-  const failure = (text: string) => ({ text: `${text}, then run \`rollcall upgrade\``, isFailure: true });
-  if (compose) return manual(`update ${image}, then run \`rollcall deploy --compose\``);
+  const manual = (text: Text) => ({ text, isFailure: false });
+  const failure = (text: Text) => ({ text: msg`${text}, then run ${suggest('upgrade')}`, isFailure: true });
+  if (compose) return manual(msg`update ${image}, then run ${suggest('deploy --compose')}`);
   if (isByHand) return manual(`update ${image}, then recreate the container`);
   if (!spec || ownName(image) !== undefined || !(await engine.hasRuntime(image)))
     return failure(`check that they respond and that the engine has ${image}`);
   if (await isWrapped(engine, imageId, (await engine.finishedImage(imageId))?.config.Labels))
-    return failure(`create ${image} again from its original with \`rollcall wrap\``);
+    return failure(msg`create ${image} again from its original with ${suggest('wrap')}`);
   if (spec.isFromFile)
-    return manual('run `rollcall deploy`; rebuild the image first unless the Compose file builds it');
-  return manual(`rebuild ${image}, then run \`rollcall upgrade\``);
+    return manual(msg`run ${suggest('deploy')}; rebuild the image first unless the Compose file builds it`);
+  return manual(msg`rebuild ${image}, then run ${suggest('upgrade')}`);
 }

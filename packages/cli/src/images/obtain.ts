@@ -1,6 +1,7 @@
 import type { Engine } from '../engine/engine.ts';
 import { buildText, isCurrent, isNewer } from '../model/build.ts';
 import { CliError } from '../model/errors.ts';
+import { msg, suggest } from '../model/message.ts';
 import type { Progress } from '../model/progress.ts';
 import { VERSION } from '../model/version.ts';
 import { buildOf, isInUse, ownName } from './own-images.ts';
@@ -96,8 +97,7 @@ export async function obtainImage(engine: Engine, image: string, host: ImageHost
     {
       advice: [
         ...problems,
-        'Load it with `rollcall images load FILE`, set ROLLCALL_REGISTRY to a registry that has it, ' +
-          `or build it in a clone of Rollcall: \`npx nx build @rollcall/${name}-image\`.`,
+        msg`Load it with ${suggest('images load FILE')}, set ROLLCALL_REGISTRY to a registry that has it, or build it in a clone of Rollcall: \`npx nx build @rollcall/${name}-image\`.`,
         ...(found?.version === VERSION
           ? ['In a clone, `npm run build` updates both the images and the CLI.']
           : []),

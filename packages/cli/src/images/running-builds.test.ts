@@ -25,10 +25,11 @@ async function remaining(...containers: FoundContainer[]) {
     hasRuntime: async (image) => image !== 'plain',
   };
   const engine = partial as Engine;
-  return await notUpgraded(
+  const lines = await notUpgraded(
     await otherBuilds({ engine, containers }, { progress: recordedProgress() }),
     engine,
   );
+  return lines.map((line) => ({ ...line, text: String(line.text) }));
 }
 
 it('lists what runs another version, and gives advice', async () => {

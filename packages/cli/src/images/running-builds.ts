@@ -6,6 +6,7 @@ import type { Engine } from '../engine/engine.ts';
 import { type Build, buildText, isCurrent, isNewer } from '../model/build.ts';
 import { displayName, type FoundContainer, isLive } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
+import { msg, suggest } from '../model/message.ts';
 import type { ImageHost } from './obtain.ts';
 import { buildOf, ownName } from './own-images.ts';
 import { wantedBuild } from './wanted-build.ts';
@@ -88,9 +89,11 @@ export async function warnIfUpgradeDue(cluster: Cluster, host: ImageHost): Promi
     host.progress.warn(`this CLI is older than ${otherBuildsText(newer)}. Install the newer Rollcall.`);
   } else if (others.length > 0) {
     const advice =
-      cluster.containers.length > 0 ? 'Run `rollcall upgrade`.' : 'Rebuild their images, and recreate them.';
+      cluster.containers.length > 0
+        ? msg`Run ${suggest('upgrade')}.`
+        : 'Rebuild their images, and recreate them.';
     host.progress.warn(
-      `an upgrade is due for ${otherBuildsText(others)}, whose Rollcall sources differ from this CLI's. ${advice}`,
+      msg`an upgrade is due for ${otherBuildsText(others)}, whose Rollcall sources differ from this CLI's. ${advice}`,
     );
   }
 }

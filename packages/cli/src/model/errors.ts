@@ -1,3 +1,5 @@
+import type { Text } from './message.ts';
+
 /** The exit codes. 69 and 70 follow sysexits.h, and 130 follows the shells. */
 export const EXIT = { done: 0, failed: 1, usage: 2, noEngine: 69, bug: 70, interrupted: 130 } as const;
 
@@ -52,18 +54,26 @@ export type CliErrorCode = keyof typeof EXIT_CODES;
 export class CliError extends Error {
   override readonly name = 'CliError';
   readonly code: CliErrorCode;
-  /** The lines that explain what to do; may be empty. Lines that quote a log are indented, and printed verbatim. */
+  /** The lines that explain what to do; may be empty. Lines that quote a log are indented. */
+  readonly adviceText: readonly Text[];
+  /** `adviceText` as strings, in which commands lack the options that select the cluster. */
   readonly advice: readonly string[];
 
   /** @param message one sentence without a period that states what failed, where and why */
   constructor(
     code: CliErrorCode,
     message: string,
-    options: ErrorOptions & { readonly advice?: string | readonly string[] } = {},
+    options: ErrorOptions & { readonly advice?: Text | readonly Text[] } = {},
   ) {
     super(message, options);
     this.code = code;
-    this.advice = [options.advice ?? []].flat();
+    this.adviceText = [options.advice ?? []].flat();
+    this.advice = this.adviceText.map(String);
+  }
+
+  /** Returns a copy with more lines of advice. */
+  withAdvice(...lines: readonly Text[]): CliError {
+    return new CliError(this.code, this.message, { advice: [...this.adviceText, ...lines], cause: this });
   }
 
   get exitCode(): number {

@@ -1,3 +1,5 @@
+import type { Text } from './message.ts';
+
 /** How the lower layers report what they are doing. The output layer decides how it is displayed. */
 export interface Progress {
   /** Reports a completed action on a node. */
@@ -6,7 +8,7 @@ export interface Progress {
   note(what: string): void;
   /** Reports complete lines verbatim. */
   print(text: string): void;
-  warn(message: string): void;
+  warn(message: Text): void;
   /**
    * Reports what the command is waiting for, until the next report.
    *

@@ -1,6 +1,7 @@
 /** A cluster on a Docker Swarm. See docs/internals/swarm.md. */
 import * as v from 'valibot';
 import type { Spec } from './container.ts';
+import { msg, suggest } from './message.ts';
 import { releaseName } from './release-name.ts';
 
 /** The label of a cluster's overlay network. Its value is the ID of the manager that has the cluster's data. */
@@ -12,7 +13,7 @@ export const CONTROL_LABEL = 'rollcall.control';
 
 /** How to make a change that needs a new network. */
 export const RECREATE_ADVICE = [
-  'Run `rollcall down`, and then deploy again. The site is down in between.',
+  msg`Run ${suggest('down')}, and then deploy again. The site is down in between.`,
   'Named volumes and certificates are kept. Anonymous volumes are not reattached, and the release history is lost.',
 ];
 

@@ -8,7 +8,7 @@ export function recordedProgress(): Progress & { readonly lines: readonly string
     done: (node, what) => lines.push(`${node} ${what}`),
     note: (what) => lines.push(what),
     print: (text) => lines.push(text),
-    warn: (message) => lines.push(`Warning: ${message}`),
+    warn: (message) => lines.push(`Warning: ${String(message)}`),
     waiting: (what, live = what) => lines.push(`waiting for ${live}`),
     end: () => undefined,
   };

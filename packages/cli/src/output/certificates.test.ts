@@ -28,26 +28,26 @@ const hosts: HostLine[] = [
 ];
 
 it('is printed like this', () => {
-  expect(certificatesTable(hosts, now)).toBe(`HOST       HTTPS
+  expect(String(certificatesTable(hosts, now))).toBe(`HOST       HTTPS
 b.org      no certificate yet; b.org points to 203.0.113.9, not here
 c.org      at ha: Let's Encrypt, expired; The CA reports: no; next attempt in 10 min; at ha2: unknown
 a.org      Let's Encrypt, 90 days left
 localhost  Rollcall local CA, 365 days left
 `);
-  expect(certificatesTable([], now)).toBe('');
+  expect(String(certificatesTable([], now))).toBe('');
 });
 
 it('says how to trust certificates of the balancer itself', () => {
-  expect(trustNote({ hosts }, (_, text) => text)).toContain(
+  expect(String(trustNote({ hosts }, (_, text) => text))).toContain(
     'rollcall exec ha -- cat /run/rollcall/local-ca.pem > local-ca.pem`',
   );
-  expect(trustNote({ hosts: hosts.slice(0, 3) }, (_, text) => text)).toBe('');
+  expect(String(trustNote({ hosts: hosts.slice(0, 3) }, (_, text) => text))).toBe('');
 });
 
 it('shows the certificate for the other key type', () => {
   const alternative = { keyType: 'RSA', issuer: 'DigiCert', expiresAt: '2026-03-11T13:00:00Z' };
   const seenBy = { ha: { host: 'a.org', certificate: trusted, alternative } };
-  expect(certificatesTable([{ host: 'a.org', seenBy }], now)).toContain(
+  expect(String(certificatesTable([{ host: 'a.org', seenBy }], now))).toContain(
     "Let's Encrypt, 90 days left; RSA: DigiCert, 10 days left",
   );
 });
@@ -57,11 +57,13 @@ it('abbreviates many hosts, with problems first', () => {
     const host = `h${index}.test`;
     return { host, seenBy: { ha: { host, certificate: local } } };
   });
-  const lines = certificatesTable([...many, ...hosts], now)
+  const lines = String(certificatesTable([...many, ...hosts], now))
     .trimEnd()
     .split('\n');
   expect(lines).toHaveLength(22);
   expect(lines[1]).toMatch(/^b\.org/);
   expect(lines.at(-1)).toBe('and 1484 more (`rollcall ps --json` lists all)');
-  expect(trustNote({ hosts: many }, (_, text) => text)).toMatch(/^.+\n.+h4\.test and 1495 more: .+\n$/);
+  expect(String(trustNote({ hosts: many }, (_, text) => text))).toMatch(
+    /^.+\n.+h4\.test and 1495 more: .+\n$/,
+  );
 });

@@ -5,6 +5,7 @@ import type { HostLine } from '../cluster/overview/hosts.ts';
 import type { Overview } from '../cluster/overview/overview.ts';
 import { abbreviate } from '../model/abbreviate.ts';
 import { counted } from '../model/counted.ts';
+import { commandLine, joinText, msg, type Text } from '../model/message.ts';
 import { omittedRows, ROWS_MAX } from './long-lists.ts';
 import { list, type Paint, table } from './text.ts';
 
@@ -12,7 +13,7 @@ const DAY_MS = 86_400_000;
 /** In a balancer's container. */
 const LOCAL_ROOT_FILE = '/run/rollcall/local-ca.pem';
 
-export function certificatesTable(hosts: readonly HostLine[], now: Date): string {
+export function certificatesTable(hosts: readonly HostLine[], now: Date): Text {
   if (hosts.length === 0) return '';
   const shown = hosts.toSorted((a, b) => urgency(b, now) - urgency(a, now)).slice(0, ROWS_MAX);
   const rows = shown.map(({ host, seenBy }) => {
@@ -21,12 +22,7 @@ export function certificatesTable(hosts: readonly HostLine[], now: Date): string
     );
     return [host, sameOrEach(texts)];
   });
-  return (
-    table(['HOST', 'HTTPS'], rows) +
-    omittedRows(hosts)
-      .map((line) => `${line}\n`)
-      .join('')
-  );
+  return joinText([table(['HOST', 'HTTPS'], rows), ...omittedRows(hosts).map((line) => msg`${line}\n`)]);
 }
 
 /** Ranks a problem above a pending certificate, and that above a valid one. */
@@ -40,15 +36,15 @@ function urgency({ seenBy }: HostLine, now: Date): number {
 }
 
 /** Explains how to trust the certificates of the local CA. */
-export function trustNote({ hosts }: Pick<Overview, 'hosts'>, paint: Paint): string {
+export function trustNote({ hosts }: Pick<Overview, 'hosts'>, paint: Paint): Text {
   const local = hosts.flatMap(({ host, seenBy }) => {
     const [balancer] = Object.entries(seenBy).find(([, status]) => status?.certificate?.isLocal) ?? [];
     return balancer === undefined ? [] : [{ host, balancer }];
   });
   const lines = [...new Set(local.map(({ balancer }) => balancer))].map((balancer) => {
     const names = local.filter((each) => each.balancer === balancer).map(({ host }) => host);
-    const save = `rollcall exec ${balancer} -- cat ${LOCAL_ROOT_FILE} > local-ca.pem`;
-    return `${abbreviate(names)}: run \`${save}\`, then import that file as a trusted CA in your browser or system`;
+    const save = commandLine(`exec ${balancer} -- cat ${LOCAL_ROOT_FILE} > local-ca.pem`);
+    return msg`${abbreviate(names)}: run \`${save}\`, then import that file as a trusted CA in your browser or system`;
   });
   return list('Issued by the local CA, which browsers do not trust yet', lines, paint);
 }

@@ -1,4 +1,4 @@
-import { asTyped, COMMAND } from './text.ts';
+import { COMMAND } from './text.ts';
 
 export interface HelpEntry {
   /** A command, an argument or an option, as it is typed. */
@@ -33,13 +33,12 @@ export function helpText({ usage, paragraphs, sections, examples }: HelpPage, co
   const entryText = ({ term, text }: HelpEntry) => {
     const start = `  ${aligned(term)}  `;
     const lead = start.length > indent.length ? `${start.trimEnd()}\n${indent}` : start.padEnd(indent.length);
-    return lead + wrap(asTyped(text), width - indent.length).join(`\n${indent}`);
+    return lead + wrap(typed(text), width - indent.length).join(`\n${indent}`);
   };
-  const typed = (line: string) => line.replace(/^rollcall /, `${COMMAND} `);
   const exampleTexts = examples.map(([comment, line]) => `  # ${comment}\n  ${typed(line)}`);
   const blocks = [
     `Usage: ${typed(usage)}`,
-    ...paragraphs.map((paragraph) => wrap(asTyped(paragraph), width).join('\n')),
+    ...paragraphs.map((paragraph) => wrap(typed(paragraph), width).join('\n')),
     `Examples:\n${exampleTexts.join('\n\n')}`,
     ...sections.map(({ heading, entries }) => [`${heading}:`, ...entries.map(entryText)].join('\n')),
   ];
@@ -55,4 +54,9 @@ function wrap(text: string, width: number): string[] {
     else lines.push(word);
   }
   return lines;
+}
+
+/** Help is constant text that concerns no cluster, so its commands only need the program's name. */
+function typed(text: string): string {
+  return text.replaceAll(/(?<=^|`)rollcall /g, () => `${COMMAND} `);
 }

@@ -3,6 +3,7 @@
 import { isIP } from 'node:net';
 import type { Overview } from '../cluster/overview/overview.ts';
 import type { Published } from '../model/container.ts';
+import { msg, suggest, type Text } from '../model/message.ts';
 import { DUAL_STACK, isLoopback } from '../model/networks.ts';
 import { omittedRows, ROWS_MAX } from './long-lists.ts';
 import { list, type Paint } from './text.ts';
@@ -16,16 +17,16 @@ const NO_HTTPS_HOST = [
 export function routeNotes(
   { refusedRoutes, refusedSettings, unpublished, lacksHttpsHost, swarm }: Overview,
   paint: Paint,
-): string[] {
+): Text[] {
   const rejected = refusedRoutes.map(
     ({ by, service, route, reason }) => `${route} for ${service} (at ${by}): it ${reason}`,
   );
   const closed = unpublished.map(({ balancer, service, port }) => {
     const command = swarm
-      ? 'with its route in x-rollcall.route, `rollcall deploy`'
-      : `\`rollcall up --publish ${port}\``;
+      ? msg`with its route in x-rollcall.route, ${suggest('deploy')}`
+      : suggest(`up --publish ${port}`);
     const problem = "it is unreachable from outside the cluster's network";
-    return `${port} for ${service} (at ${balancer}): ${problem}; ${command} publishes it and recreates the balancers`;
+    return msg`${port} for ${service} (at ${balancer}): ${problem}; ${command} publishes it and recreates the balancers`;
   });
   return [
     list('Rejected routes', [...rejected.slice(0, ROWS_MAX), ...omittedRows(rejected)], paint),
@@ -39,13 +40,13 @@ export function routeNotes(
  * Ports that are published more widely than intended. Older releases accepted any text as an address, and published the
  * stats page on the same address as the site.
  */
-export function exposureNotes({ nodes }: Overview, paint: Paint): string {
+export function exposureNotes({ nodes }: Overview, paint: Paint): Text {
   const lines = nodes.flatMap(({ node, container }) => {
     const problem = container?.published && findExposure(container.published);
     if (!problem) return [];
     const { what, option } = problem;
-    const command = `\`rollcall up ${option} 127.0.0.1\``;
-    return [`${node}: ${what}; ${command} closes it and recreates the balancers`];
+    const command = suggest(`up ${option} 127.0.0.1`);
+    return [msg`${node}: ${what}; ${command} closes it and recreates the balancers`];
   });
   return list('Exposed ports', lines, paint);
 }

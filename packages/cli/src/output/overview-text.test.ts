@@ -79,7 +79,7 @@ describe('the overview', () => {
   });
 
   it('is printed like this', () => {
-    expect(overviewText(overview, new Date(90_000), (_colour, text) => text)).toBe(
+    expect(String(overviewText(overview, new Date(90_000), (_colour, text) => text))).toBe(
       `BALANCER  CONTAINER  IMAGE             AGE    ADDRESSES
 ha        running    rollcall/haproxy  1 min  http://127.0.0.1:8080/  dashboard http://127.0.0.1:1936/rollcall
 ha2       running    rollcall/haproxy  1 min  -
@@ -142,7 +142,7 @@ describe('with several services', () => {
   });
 
   it('is printed like this', () => {
-    expect(overviewText(overview, new Date(90_000), (_colour, text) => text)).toBe(
+    expect(String(overviewText(overview, new Date(90_000), (_colour, text) => text))).toBe(
       `BALANCER  CONTAINER  IMAGE             AGE    ADDRESSES
 ha        running    rollcall/haproxy  1 min  http://127.0.0.1:8080/  dashboard http://127.0.0.1:1936/rollcall  tcp:6000 at 127.0.0.1:6001
 
@@ -190,7 +190,7 @@ it('shows services without nodes, and nodes that were started by hand', () => {
     ]),
     problems: new Map([['id-my-node', 'it keeps exiting, with exit code 78, 3 times: a wrong port']]),
   });
-  expect(overviewText(overview, new Date(90_000), (_colour, text) => text)).toBe(
+  expect(String(overviewText(overview, new Date(90_000), (_colour, text) => text))).toBe(
     `BALANCER  CONTAINER  IMAGE             AGE    ADDRESSES
 ha        running    rollcall/haproxy  1 min  -
 
@@ -211,9 +211,11 @@ Problems
 });
 
 it('shows the routes of a service for each balancer when they differ', () => {
-  expect(routesText({ ha: ['/a', '/b'], ha2: ['/a', '/b'] })).toBe('/a, /b');
-  expect(routesText({ ha: ['/a'], ha2: [], ha3: null })).toBe('at ha: /a; at ha2: no route; at ha3: unknown');
-  expect(routesText({})).toBe('no balancer is running');
+  expect(String(routesText({ ha: ['/a', '/b'], ha2: ['/a', '/b'] }))).toBe('/a, /b');
+  expect(String(routesText({ ha: ['/a'], ha2: [], ha3: null }))).toBe(
+    'at ha: /a; at ha2: no route; at ha3: unknown',
+  );
+  expect(String(routesText({}))).toBe('no balancer is running');
 });
 
 it('ignores the status of another Rollcall', () => {
@@ -230,10 +232,10 @@ it('ignores the status of another Rollcall', () => {
 
 it('abbreviates many routes without hiding that the balancers differ', () => {
   const routes = Array.from({ length: 1500 }, (_, index) => `/${index}`);
-  expect(routesText({ ha: routes, ha2: routes })).toBe(
+  expect(String(routesText({ ha: routes, ha2: routes }))).toBe(
     '/0, /1, /2, /3, /4 and 1495 more (`rollcall ps --json` lists all)',
   );
-  expect(routesText({ ha: [...routes, '/a'], ha2: [...routes, '/b'] })).toMatch(
+  expect(String(routesText({ ha: [...routes, '/a'], ha2: [...routes, '/b'] }))).toMatch(
     /^at ha: \/a, .*; at ha2: \/b, /,
   );
 });
@@ -259,14 +261,14 @@ it.each([
     statuses: new Map([['id-ha', status('ha', { role: 'balancer', roleStatus })]]),
   });
   expect(
-    overviewText(overview, new Date(), (_color, text) => text).includes('no route has a host name'),
+    String(overviewText(overview, new Date(), (_color, text) => text)).includes('no route has a host name'),
   ).toBe(isNoted);
 });
 
 it('suggests `deploy` for an unpublished port on a Swarm', () => {
   const unpublished = [{ balancer: 'ha', service: 'db', port: 5432 }];
   const overview = { ...buildOverview('blue', seen), unpublished, swarm: [] };
-  expect(overviewText(overview, new Date(0), (_colour, text) => text)).toContain(
+  expect(String(overviewText(overview, new Date(0), (_colour, text) => text))).toContain(
     'x-rollcall.route, `rollcall deploy` publishes it',
   );
 });
@@ -281,7 +283,7 @@ it('shows containers with the same node name under their container names', () =>
     statuses: new Map([['b', status('app')]]),
     problems: new Map([['a', 'it exited with exit code 137']]),
   });
-  const text = overviewText(overview, new Date(0), (_color, each) => each);
+  const text = String(overviewText(overview, new Date(0), (_color, each) => each));
   expect(text).toMatch(/^old +exited \(137\).*\nnew \(app\) +running/m);
   expect(text).toContain('Problems\n  old: it exited with exit code 137\n');
 });

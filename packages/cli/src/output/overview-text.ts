@@ -3,6 +3,7 @@ import type { ServiceLine } from '../cluster/overview/services.ts';
 import { abbreviate, INLINE_ITEMS_MAX } from '../model/abbreviate.ts';
 import { displayName } from '../model/container.ts';
 import { serviceFlag } from '../model/flags.ts';
+import { joinText, msg, suggest, type Text } from '../model/message.ts';
 import { shortImage } from '../model/release-name.ts';
 import { serverName } from '../model/server-name.ts';
 import { DEFAULT_SERVICE, routesVariable } from '../model/service-variables.ts';
@@ -15,7 +16,7 @@ import { age, type Color, list, type Paint, table } from './text.ts';
 const NOTHING = '-';
 
 /** What `ps` prints: the balancers, the nodes, and what needs attention. */
-export function overviewText(overview: Overview, now: Date, paint: Paint, engineHost?: string): string {
+export function overviewText(overview: Overview, now: Date, paint: Paint, engineHost?: string): Text {
   const { services, refused, problems } = overview;
   const titles = new Map(
     overview.nodes.map((line) => [line.node, line.container?.sharesNodeName ? line.node : lineTitle(line)]),
@@ -29,14 +30,18 @@ export function overviewText(overview: Overview, now: Date, paint: Paint, engine
         const hint = own.every(({ container }) => container?.isMemory)
           ? emptyHint(service, own.length > 0)
           : '';
-        const title = `${paint('cyan', `SERVICE ${service.service}`)}  ${routesText(service.routes)}${service.inMaintenance ? paint('yellow', '  in maintenance') : ''}${hint}`;
-        return `${title}\n${own.length > 0 ? nodesTable(own, titles, now, paint) : ''}`;
+        const title = msg`${paint('cyan', `SERVICE ${service.service}`)}  ${routesText(service.routes)}${service.inMaintenance ? paint('yellow', '  in maintenance') : ''}${hint}`;
+        return msg`${title}\n${own.length > 0 ? nodesTable(own, titles, now, paint) : ''}`;
       });
   const others = isPlain(overview) ? [] : nodes.filter(({ service }) => service === null);
   const rejections = refused.map(({ by, name, reason }) => `${name} (at ${by}): ${reason}`);
   const problemLines = [
-    ...(overview.swarm ?? []).flatMap((host) => host.problems.map((problem) => `${host.name}: ${problem}`)),
-    ...problems.map(({ node, container, problem }) => `${container ?? titles.get(node) ?? node}: ${problem}`),
+    ...(overview.swarm ?? []).flatMap((host) =>
+      host.problems.map((problem) => msg`${host.name}: ${problem}`),
+    ),
+    ...problems.map(
+      ({ node, container, problem }) => msg`${container ?? titles.get(node) ?? node}: ${problem}`,
+    ),
   ];
   const parts = [
     hostsTable(overview, paint),
@@ -52,7 +57,10 @@ export function overviewText(overview: Overview, now: Date, paint: Paint, engine
     list('Rejected members', rejections, paint),
     list('Problems', problemLines, paint),
   ];
-  return parts.filter((part) => part !== '').join('\n');
+  return joinText(
+    parts.filter((part) => part !== ''),
+    '\n',
+  );
 }
 
 /** Whether service headings can be omitted, because the default service receives all requests. */
@@ -66,14 +74,14 @@ function isPlain({ services, refusedRoutes }: Overview): boolean {
 }
 
 /** Suggests commands for a service without nodes, which only a placeholder or a balancer still knows. */
-function emptyHint({ service }: ServiceLine, hasPlaceholder: boolean): string {
-  const another = hasPlaceholder ? `\`rollcall scale 1${serviceFlag(service)}\` starts one, ` : '';
-  const gone = `\`rollcall down --service ${service}\` removes the service`;
-  return `  (no nodes: ${another}${gone})`;
+function emptyHint({ service }: ServiceLine, hasPlaceholder: boolean): Text {
+  const another = hasPlaceholder ? msg`${suggest(`scale 1${serviceFlag(service)}`)} starts one, ` : '';
+  const gone = msg`${suggest(`down --service ${service}`)} removes the service`;
+  return msg`  (no nodes: ${another}${gone})`;
 }
 
 /** The routes of a service: once when all balancers agree, else for each of them. */
-export function routesText(routes: ServiceLine['routes']): string {
+export function routesText(routes: ServiceLine['routes']): Text {
   const lists = Object.values(routes);
   if (lists.length === 0) return 'no balancer is running';
   const known = lists.flatMap((each) => (each ? [new Set(each)] : []));
@@ -89,7 +97,7 @@ export function routesText(routes: ServiceLine['routes']): string {
     : Object.entries(routes)
         .map(([balancer, own]) => `at ${balancer}: ${describe(own)}`)
         .join('; ');
-  return known.some(({ size }) => size > INLINE_ITEMS_MAX) ? `${text} ${FULL_LIST_HINT}` : text;
+  return known.some(({ size }) => size > INLINE_ITEMS_MAX) ? msg`${text} ${FULL_LIST_HINT}` : text;
 }
 
 function nodesTable(

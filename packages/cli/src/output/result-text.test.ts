@@ -50,7 +50,7 @@ it.each([
 });
 
 it('says how each service is reached, and what needs attention', () => {
-  const text = resultText('blue is up', overview, ['ps', 'scale 4 --service shop'], plain);
+  const text = String(resultText('blue is up', overview, ['ps', 'scale 4 --service shop'], plain));
   expect(text).toBe(`blue is up
 
   ha        http://127.0.0.1:8080/  dashboard http://127.0.0.1:1936/rollcall  tcp:5432 at 127.0.0.1:5433
@@ -84,7 +84,7 @@ it.each([
   ],
 ])('names what an older release has left open to others: %j', (open, problem) => {
   const nodes = overview.nodes.map((each) => ({ ...each, container: { ...container, published: open } }));
-  const text = resultText('', { ...overview, nodes }, [], plain);
+  const text = String(resultText('', { ...overview, nodes }, [], plain));
   if (problem === undefined) expect(text).not.toContain('Exposed ports');
   else expect(text).toContain(problem);
 });
@@ -94,7 +94,9 @@ it('suggests no request for an internal service', () => {
 });
 
 it("names a remote engine's host, except for ports that only it can reach", () => {
-  const text = resultText('blue is up', overview, [], plain, { engineHost: 'ssh://deploy@example.com' });
+  const text = String(
+    resultText('blue is up', overview, [], plain, { engineHost: 'ssh://deploy@example.com' }),
+  );
   expect(text).toContain(
     'http://example.com:8080/  dashboard http://127.0.0.1:1936/rollcall  tcp:5432 at example.com:5433',
   );

@@ -2,6 +2,7 @@ import { isIP } from 'node:net';
 import { INTERNAL_ROUTE, tcpPortOf } from '@rollcall/membership';
 import type { NodeLine, Overview } from '../cluster/overview/overview.ts';
 import { type Published, statsAddress } from '../model/container.ts';
+import { commandLine, joinText, msg, type Text } from '../model/message.ts';
 import { serverName } from '../model/server-name.ts';
 import { certificatesTable, trustNote } from './certificates.ts';
 import { exposureNotes, routeNotes } from './notes.ts';
@@ -20,25 +21,26 @@ export function resultText(
   next: readonly string[],
   paint: Paint,
   { service, engineHost }: { readonly service?: string | undefined; readonly engineHost?: string } = {},
-): string {
+): Text {
   const server = serverName(engineHost);
   const addresses = overview.nodes.flatMap((line) => {
     const text = balancerAddresses(line, overview, server);
     return text === undefined ? [] : [`${line.node.padEnd(8)}  ${text}`];
   });
-  const commands = [...sampleRequests(overview, service, server), ...next.map((each) => `rollcall ${each}`)];
-  const indented = (lines: readonly string[]) => lines.map((line) => `  ${line}\n`).join('');
-  return [
-    `${headline}\n`,
-    indented(addresses),
-    `Next steps:\n${indented([...commands, 'rollcall --help'])}`,
-    ...routeNotes(overview, paint),
-    exposureNotes(overview, paint),
-    certificatesTable(overview.hosts, new Date()),
-    trustNote(overview, paint),
-  ]
-    .filter((part) => part !== '')
-    .join('\n');
+  const commands = [...sampleRequests(overview, service, server), ...next.map(commandLine)];
+  const indented = (lines: readonly Text[]) => joinText(lines.map((line) => msg`  ${line}\n`));
+  return joinText(
+    [
+      `${headline}\n`,
+      indented(addresses),
+      msg`Next steps:\n${indented([...commands, commandLine('--help')])}`,
+      ...routeNotes(overview, paint),
+      exposureNotes(overview, paint),
+      certificatesTable(overview.hosts, new Date()),
+      trustNote(overview, paint),
+    ].filter((part) => part !== ''),
+    '\n',
+  );
 }
 
 /**
@@ -46,12 +48,7 @@ export function resultText(
  *
  * @param engineHost the engine's address, whose host name stands in for routes without one
  */
-export function appResultText(
-  headline: string,
-  overview: Overview,
-  engineHost: string,
-  paint: Paint,
-): string {
+export function appResultText(headline: string, overview: Overview, engineHost: string, paint: Paint): Text {
   const balancer = overview.nodes.find(({ container }) => container?.published);
   const published = balancer?.container?.published;
   const server = serverName(engineHost);
@@ -62,14 +59,15 @@ export function appResultText(
       route === INTERNAL_ROUTE ? `http://${service}/ (internal)` : routeAddress(route, published, server);
     return [`  ${service.padEnd(8)}  ${address}\n`];
   });
-  return [
-    `${headline}\n${lines.join('')}`,
-    ...routeNotes(overview, paint),
-    certificatesTable(overview.hosts, new Date()),
-    trustNote(overview, paint),
-  ]
-    .filter((part) => part !== '')
-    .join('\n');
+  return joinText(
+    [
+      `${headline}\n${lines.join('')}`,
+      ...routeNotes(overview, paint),
+      certificatesTable(overview.hosts, new Date()),
+      trustNote(overview, paint),
+    ].filter((part) => part !== ''),
+    '\n',
+  );
 }
 
 function routeAddress(

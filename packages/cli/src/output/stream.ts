@@ -9,15 +9,6 @@ export interface Output {
   hasColors?(): boolean;
 }
 
-/** Returns an output that rewrites each text before it writes it. */
-export function rewritingOutput(output: Output, rewrite: (text: string) => string): Output {
-  return {
-    write: (text) => output.write(typeof text === 'string' ? rewrite(text) : text),
-    isTTY: output.isTTY === true,
-    hasColors: () => output.hasColors?.() === true,
-  };
-}
-
 export function outputError(stream: 'stdout' | 'stderr', cause: Error): CliError {
   return new CliError(
     'OUTPUT_FAILED',

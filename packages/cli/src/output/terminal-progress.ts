@@ -1,7 +1,7 @@
+import type { Text } from '../model/message.ts';
 import type { Progress } from '../model/progress.ts';
-import { unmarked } from '../model/verbatim.ts';
 import type { Output } from './stream.ts';
-import { asTyped, createPaint } from './text.ts';
+import { createPaint } from './text.ts';
 
 const NAME_WIDTH = 8;
 /** Clears the line and moves the cursor to its start (ECMA-48: CR and EL). */
@@ -15,15 +15,15 @@ export function clearLine(output: Output): void {
 /** Prints one line for each completed action. On a terminal, the current wait is a single line that updates in place. */
 export class TerminalProgress implements Progress {
   readonly #output: Output;
-  readonly #rewrite: (text: string) => string;
+  readonly #render: (text: Text) => string;
   readonly #startedAt = performance.now();
   /** Concurrent waits, such as transfers to several hosts, report in turns. */
   readonly #awaited = new Set<string>();
 
-  /** @param rewrite completes the commands that a warning suggests */
-  constructor(output: Output, rewrite: (text: string) => string = asTyped) {
+  /** @param render completes the commands that a warning suggests */
+  constructor(output: Output, render: (text: Text) => string = String) {
     this.#output = output;
-    this.#rewrite = rewrite;
+    this.#render = render;
   }
 
   done(node: string, what: string): void {
@@ -34,7 +34,7 @@ export class TerminalProgress implements Progress {
     const paint = createPaint(this.#output);
     const seconds = ((performance.now() - this.#startedAt) / 1000).toFixed(1);
     this.end();
-    this.#output.write(`  ${unmarked(what)}  ${paint('gray', `${seconds} s`)}\n`);
+    this.#output.write(`  ${what}  ${paint('gray', `${seconds} s`)}\n`);
   }
 
   print(text: string): void {
@@ -42,17 +42,17 @@ export class TerminalProgress implements Progress {
     this.#output.write(text);
   }
 
-  warn(message: string): void {
-    this.print(`${createPaint(this.#output)('yellow', 'Warning:')} ${this.#rewrite(message)}\n`);
+  warn(message: Text): void {
+    this.print(`${createPaint(this.#output)('yellow', 'Warning:')} ${this.#render(message)}\n`);
   }
 
   waiting(what: string, live = what): void {
     if (this.#output.isTTY) {
       const seconds = Math.floor((performance.now() - this.#startedAt) / 1000);
-      const line = `  waiting for ${unmarked(live)} … ${seconds} s`;
+      const line = `  waiting for ${live} … ${seconds} s`;
       this.#output.write(`${CLEAR_LINE}${line.slice(0, (this.#output.columns || 80) - 1)}`);
     } else if (!this.#awaited.has(what)) {
-      this.#output.write(`  waiting for ${unmarked(what)}\n`);
+      this.#output.write(`  waiting for ${what}\n`);
     }
     this.#awaited.add(what);
   }

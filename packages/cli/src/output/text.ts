@@ -2,7 +2,7 @@
 
 import { fileURLToPath } from 'node:url';
 import { styleText } from 'node:util';
-import { unmarked } from '../model/verbatim.ts';
+import { joinText, msg, type Text } from '../model/message.ts';
 import { commandName } from './command-name.ts';
 import type { Output } from './stream.ts';
 
@@ -19,32 +19,10 @@ export function createPaint(output: Output): Paint {
 /** The command with which the user runs this program, such as `npx rollcall`. */
 export const COMMAND = commandName(process.env, fileURLToPath(import.meta.url));
 
-/** A suggested command is in backticks, or alone on a line that is indented by two spaces. */
-const SUGGESTION = /(?<=`)rollcall [^`\n]+(?=`)|(?<=^ {2})rollcall \S.*/gm;
-
-/**
- * Rewrites each `rollcall …` in a text to the command that the user has to type. Text that is marked as `verbatim` is
- * restored instead.
- *
- * @param extraOptions returns the options to add, given the words between `rollcall` and any `--`
- */
-export function asTyped(
-  text: string,
-  extraOptions: (words: readonly string[]) => string[] = () => [],
-): string {
-  const completed = text.replaceAll(SUGGESTION, (suggestion) => {
-    const [, ...words] = suggestion.split(' ');
-    const end = words.includes('--') ? words.indexOf('--') : words.length;
-    const own = words.slice(0, end);
-    return [COMMAND, ...own, ...extraOptions(own), ...words.slice(end)].join(' ');
-  });
-  return unmarked(completed);
-}
-
 /** Lines under a heading; empty when there are none. */
-export function list(heading: string, lines: readonly string[], paint: Paint): string {
+export function list(heading: string, lines: readonly Text[], paint: Paint): Text {
   if (lines.length === 0) return '';
-  return `${paint('yellow', heading)}\n${lines.map((line) => `  ${line}\n`).join('')}`;
+  return msg`${paint('yellow', heading)}\n${joinText(lines.map((line) => msg`  ${line}\n`))}`;
 }
 
 /** Aligns cells under their headings, with two spaces between columns. */

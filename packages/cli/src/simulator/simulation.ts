@@ -119,6 +119,8 @@ export class Simulation {
         directory: '/',
         connect: async () => engine,
         lock: unused,
+        render: String,
+        print: unused,
         printJson: unused,
         useComposeProject: unused,
       };

@@ -6,6 +6,7 @@ import {
   type Published,
   type Role,
 } from '../../model/container.ts';
+import type { Text } from '../../model/message.ts';
 import { byNumber } from '../../model/names.ts';
 import {
   type BalancerViews,
@@ -52,7 +53,7 @@ export interface Overview {
     readonly node: string;
     /** The container's name, if several containers have this node name. */
     readonly container?: string;
-    readonly problem: string;
+    readonly problem: Text;
   }[];
 }
 
@@ -111,7 +112,7 @@ export interface Observations {
   readonly untroubled?: ReadonlySet<string>;
   /** The statuses of the other running containers. */
   readonly statuses: ReadonlyMap<string, ReadStatus | undefined>;
-  readonly problems: ReadonlyMap<string, string | undefined>;
+  readonly problems: ReadonlyMap<string, Text | undefined>;
 }
 
 export function buildOverview(cluster: string, observed: Observations): Overview {

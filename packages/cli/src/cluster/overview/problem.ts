@@ -2,9 +2,9 @@ import * as v from 'valibot';
 import type { ContainerLife, Engine } from '../../engine/engine.ts';
 import { type FoundContainer, isLive, isPlaceholder } from '../../model/container.ts';
 import { serviceFlag } from '../../model/flags.ts';
+import { commandLine, msg, type Text } from '../../model/message.ts';
 import { servesNames } from '../../model/service-names.ts';
 import { DEFAULT_SERVICE } from '../../model/service-variables.ts';
-import { verbatim } from '../../model/verbatim.ts';
 import { exitsText, readAllExits, timesText } from '../exits.ts';
 import type { ReadStatus } from '../node-status.ts';
 import { outOfMemoryNotes } from '../out-of-memory.ts';
@@ -26,14 +26,14 @@ export async function describeProblem(
   container: FoundContainer,
   status: ReadStatus | undefined,
   inspected?: ContainerLife,
-): Promise<string | undefined> {
+): Promise<Text | undefined> {
   const { id, name, state, closedPorts } = container;
   if (isPlaceholder(container)) return undefined;
   if (state === 'paused') return `it is paused; resume it with \`docker unpause ${name}\``;
   if (status && closedPorts) {
     const ports = closedPorts.map(({ port }) => port).join(', ');
-    const closed = `the holder of port ${ports} is not running; start it with \`${startCommand(container)}\``;
-    return status.problem === undefined ? closed : `${status.problem}; ${closed}`;
+    const closed = msg`the holder of port ${ports} is not running; start it with \`${startCommand(container)}\``;
+    return status.problem === undefined ? closed : msg`${status.problem}; ${closed}`;
   }
   if (status) {
     const kills = outOfMemoryNotes(status, Date.now() - OUT_OF_MEMORY_SHOWN_MS);
@@ -43,8 +43,7 @@ export async function describeProblem(
   }
   const life = inspected ?? (await engine.life(id));
   if (container.role === 'plain') return plainProblem(container, life);
-  if (life.taskStatus)
-    return await withLastLine(`its task is ${verbatim(life.taskStatus)}`, engine, container);
+  if (life.taskStatus) return await withLastLine(`its task is ${life.taskStatus}`, engine, container);
   if (isLive(container) || life.state === 'running') {
     // Between two crashes, the engine does not report the previous exit code.
     if (life.restarts === 0) return undefined;
@@ -54,24 +53,25 @@ export async function describeProblem(
 }
 
 /** A plain container reports no status, so it only has a problem while it is not running. */
-function plainProblem(container: FoundContainer, life: ContainerLife): string | undefined {
+function plainProblem(container: FoundContainer, life: ContainerLife): Text | undefined {
   const { state, exitCode } = life;
   const isCompleted = container.spec?.isJob && state === 'exited' && exitCode === 0;
   if (state === 'running' || isCompleted) return undefined;
   if (state === 'restarting') return endText(life);
-  return notStartedText(container, life) ?? `${endText(life)}; start it with \`${startCommand(container)}\``;
+  return (
+    notStartedText(container, life) ?? msg`${endText(life)}; start it with \`${startCommand(container)}\``
+  );
 }
 
 /** Returns undefined if the container has crashed. */
-function notStartedText(container: FoundContainer, life: ContainerLife): string | undefined {
+function notStartedText(container: FoundContainer, life: ContainerLife): Text | undefined {
   const { role, state } = container;
   const command = startCommand(container);
   // A restart policy does not retry a failed start, such as on an overlay network while the Swarm has no leader.
-  if (life.startError)
-    return `Docker could not start it: ${verbatim(life.startError)}; retry with \`${command}\``;
-  if (state === 'created') return `it was never started; start it with \`${command}\``;
+  if (life.startError) return msg`Docker could not start it: ${life.startError}; retry with \`${command}\``;
+  if (state === 'created') return msg`it was never started; start it with \`${command}\``;
   const isClean = life.exitCode === 0 || (role === 'plain' && life.exitCode === SIGTERM_EXIT_CODE);
-  if (isClean && life.state === 'exited') return `it was stopped; start it with \`${command}\``;
+  if (isClean && life.state === 'exited') return msg`it was stopped; start it with \`${command}\``;
   return undefined;
 }
 
@@ -88,18 +88,18 @@ async function withLastLine(what: string, engine: Engine, { id }: FoundContainer
   for await (const line of engine.logs(id, { follow: false, tail: 1 })) last = line;
   const parsed = v.safeParse(jsonLine, last);
   const line = parsed.success ? parsed.output.msg : last;
-  return line === undefined ? what : `${what}: ${verbatim(line)}`;
+  return line === undefined ? what : `${what}: ${line}`;
 }
 
 /** Returns the command that starts a stopped container. */
-export function startCommand(container: FoundContainer): string {
+export function startCommand(container: FoundContainer): Text {
   const { spec, service = DEFAULT_SERVICE, isByHand, name, node } = container;
   if (isByHand) return `docker start ${name}`;
-  if (isPlaceholder(container)) return `rollcall scale 1${serviceFlag(service)}`;
-  if (spec?.isJob) return 'rollcall deploy';
-  if (container.role === 'plain') return `rollcall restart ${service}`;
+  if (isPlaceholder(container)) return commandLine(`scale 1${serviceFlag(service)}`);
+  if (spec?.isJob) return commandLine('deploy');
+  if (container.role === 'plain') return commandLine(`restart ${service}`);
   // A cluster from an app file may run on a Swarm, which rejects `up`. Only its balancers serve names.
-  if (spec?.isFromFile) return `rollcall restart ${node}`;
-  if (spec && servesNames(spec.env)) return 'rollcall deploy';
-  return spec?.app ? `rollcall add ${spec.app.name}` : 'rollcall up';
+  if (spec?.isFromFile) return commandLine(`restart ${node}`);
+  if (spec && servesNames(spec.env)) return commandLine('deploy');
+  return spec?.app ? commandLine(`add ${spec.app.name}`) : commandLine('up');
 }

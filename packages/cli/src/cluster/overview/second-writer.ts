@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type FoundContainer, isLive } from '../../model/container.ts';
 import { CLUSTER_LABEL } from '../../model/labels.ts';
+import { msg, suggest } from '../../model/message.ts';
 import type { Mount } from '../../model/mounts.ts';
 import { ONE_OFF_LABEL } from '../../model/one-off.ts';
 import { exclusiveMounts } from '../../model/safe-order.ts';
@@ -24,9 +25,7 @@ export function secondWriterProblems(cluster: Snapshot): Overview['problems'] {
         mounts.some(({ source, isWritable }) => isWritable && source === mount.source),
       );
       if (!other) return [];
-      const problem =
-        `it and the container ${other.name} both write to ${mount.source}, which corrupts a database; ` +
-        `stop that one with \`docker stop ${other.name}\`, check your data and the Compose file, and run \`rollcall deploy\``;
+      const problem = msg`it and the container ${other.name} both write to ${mount.source}, which corrupts a database; stop that one with \`docker stop ${other.name}\`, check your data and the Compose file, and run ${suggest('deploy')}`;
       return [{ node: container.node, problem }];
     });
   });

@@ -1,4 +1,5 @@
 import type { FoundContainer } from '../../model/container.ts';
+import { msg, suggest } from '../../model/message.ts';
 import { allContainers, type Cluster } from '../cluster.ts';
 import { pendingRelease } from '../pending.ts';
 import type { Overview } from './overview.ts';
@@ -8,8 +9,7 @@ export function unfinishedProblems(cluster: Cluster): Overview['problems'] {
   const containers = allContainers(cluster);
   if (pendingRelease(cluster) === undefined && !containers.some((each) => isHalfReplaced(each, containers)))
     return [];
-  const problem =
-    'a deploy or rollback has not finished; unless it is still running, repeat it or run `rollcall rollback`';
+  const problem = msg`a deploy or rollback has not finished; unless it is still running, repeat it or run ${suggest('rollback')}`;
   return [{ node: cluster.name, problem }];
 }
 

@@ -2,6 +2,7 @@
 import { excludedHosts } from '../../engine/swarm/placement.ts';
 import type { SwarmEngine } from '../../engine/swarm/swarm-engine.ts';
 import { type FoundContainer, liveBalancers } from '../../model/container.ts';
+import { msg, suggest, type Text } from '../../model/message.ts';
 import type { SwarmHost } from '../../model/swarm.ts';
 import { linkProblem } from './links.ts';
 import { versionProblems } from './versions.ts';
@@ -11,7 +12,7 @@ export interface SwarmHostLine extends Pick<SwarmHost, 'name' | 'address' | 'eng
   readonly state: SwarmHost['state'] | 'new' | 'drained';
   /** It is the manager with the cluster's volumes and releases. */
   readonly isManager: boolean;
-  readonly problems: readonly string[];
+  readonly problems: readonly Text[];
 }
 
 export async function readHostLines(
@@ -30,12 +31,15 @@ export async function readHostLines(
     if (host.state === 'down') return 'it is down, or cannot reach the manager on TCP port 2377';
     if (host.state === 'unavailable')
       return `run \`docker node update --availability active ${host.name}\` to use it`;
-    if (!host.isMember) return 'run `rollcall deploy` to use it';
+    if (!host.isMember) return msg`run ${suggest('deploy')} to use it`;
     const balancer = balancerOn(host);
-    if (!balancer) return 'its balancer is not running; if it has missed a deploy, run `rollcall deploy`';
+    if (!balancer)
+      return msg`its balancer is not running; if it has missed a deploy, run ${suggest('deploy')}`;
     const link = hasRelay ? await linkProblem(engine, balancer, encrypted) : undefined;
     const hasMissedDeploy = excluded.includes(host.id) && !host.isDrained;
-    return link ?? (hasMissedDeploy ? 'it has missed a deploy; run `rollcall deploy` to use it again' : []);
+    return (
+      link ?? (hasMissedDeploy ? msg`it has missed a deploy; run ${suggest('deploy')} to use it again` : [])
+    );
   };
   return await Promise.all(
     hosts.map(async (host) => ({

@@ -1,4 +1,5 @@
 import { CliError } from '../../model/errors.ts';
+import type { Text } from '../../model/message.ts';
 
 /** How an option appears in the help. */
 export interface OptionHelp {
@@ -59,7 +60,7 @@ export function single<Value, Fallback = undefined>(
     /** Returns undefined for an invalid value. */
     readonly read: (text: string) => Value | undefined;
     /** Suggests a correction for an invalid value. */
-    readonly hint?: (text: string) => string | undefined;
+    readonly hint?: (text: string) => Text | undefined;
   },
 ): Option<Value | Fallback> {
   const { fallback, allowed, read, hint, ...help } = settings;
@@ -78,7 +79,7 @@ export function single<Value, Fallback = undefined>(
   };
 }
 
-function notAllowed(name: string, text: string, reason: string, advice?: string): CliError {
+function notAllowed(name: string, text: string, reason: string, advice?: Text): CliError {
   const message = `${name} ${JSON.stringify(text)} is not allowed; ${reason}`;
   return new CliError('USAGE', message, { advice: advice ?? [] });
 }
@@ -108,7 +109,7 @@ export function integer<Fallback = undefined>(
     readonly min: number;
     readonly max: number;
     /** Suggests a correction for a value that is not a number. */
-    readonly hint?: (text: string) => string | undefined;
+    readonly hint?: (text: string) => Text | undefined;
   },
 ): Option<number | Fallback> {
   const { min, max, hint, ...help } = settings;

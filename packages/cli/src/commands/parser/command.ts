@@ -1,14 +1,16 @@
 import type { Engine } from '../../engine/engine.ts';
 import type { Host } from '../../host.ts';
+import type { Text } from '../../model/message.ts';
 import type { Progress } from '../../model/progress.ts';
 import type { Options, ValuesOf } from '../options/options.ts';
 
-/**
- * The host, and the progress display that all layers share during one command. Its outputs add the options that select
- * the cluster to every suggested command, so messages leave them out.
- */
+/** The host, and the progress display that all layers share during one command. */
 export interface CommandHost extends Host {
   readonly progress: Progress;
+  /** Completes each suggested command with the program's name and the options that select the cluster. */
+  render(text: Text): string;
+  /** Renders a text to stdout. */
+  print(text: Text): void;
   printJson(value: unknown): void;
   /** Directs suggested commands to a project that Compose manages. */
   useComposeProject(name: string): void;
@@ -28,8 +30,6 @@ export interface Command<O extends Options = Options> {
   readonly examples: readonly (readonly [comment: string, commandLine: string])[];
   /** Whether it changes the cluster and therefore holds the cluster's lock. */
   readonly locks: boolean;
-  /** It prints the user's own text, such as logs, which must not be rewritten. */
-  readonly isVerbatim?: true;
   /** @throws CliError for every failure that the user can act on */
   run(values: ValuesOf<O>, host: CommandHost): Promise<void>;
 }

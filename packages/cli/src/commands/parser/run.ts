@@ -5,9 +5,9 @@ import type { Host } from '../../host.ts';
 import { cleanUpImages } from '../../images/retention/clean-up.ts';
 import { CliError } from '../../model/errors.ts';
 import { Interruption } from '../../model/interruption.ts';
-import { rewritingOutput } from '../../output/stream.ts';
+import { Message, msg, suggest, type Text } from '../../model/message.ts';
 import { TerminalProgress } from '../../output/terminal-progress.ts';
-import { type Command, type CommandHost, commandName } from './command.ts';
+import { type CommandHost, commandName } from './command.ts';
 import type { ParsedCommand } from './parse.ts';
 import type { Suggestions } from './suggestions.ts';
 
@@ -28,7 +28,7 @@ export async function runCommand(
   processHost: Host,
   suggestions: Suggestions,
 ): Promise<void> {
-  const host = createCommandHost(command, processHost, suggestions);
+  const host = createCommandHost(processHost, suggestions);
   const { progress } = host;
   if (!command.locks || isDryRun(values)) {
     const running = command.run(values, { ...host, lock: async () => undefined });
@@ -62,20 +62,18 @@ export async function runCommand(
   }
 }
 
-function createCommandHost(
-  { isVerbatim }: Command,
-  host: Host,
-  suggestions: Suggestions,
-): Omit<CommandHost, 'lock'> {
+function createCommandHost(host: Host, suggestions: Suggestions): Omit<CommandHost, 'lock'> {
   const { stdout, stderr } = host;
-  const rewrite = (text: string) => suggestions.rewrite(text);
-  // Strings are rewritten before they are serialized, because a file name may need escaping.
-  const replacer = (_key: string, value: unknown) => (typeof value === 'string' ? rewrite(value) : value);
+  const render = (text: Text) => suggestions.render(text);
+  // `value` is the result of `toJSON`, so a message is only recognizable in its parent.
+  function replacer(this: Record<string, unknown>, key: string, value: unknown): unknown {
+    return this[key] instanceof Message ? render(this[key]) : value;
+  }
   return {
     ...host,
-    stdout: isVerbatim ? stdout : rewritingOutput(stdout, rewrite),
-    stderr: isVerbatim ? stderr : rewritingOutput(stderr, rewrite),
-    progress: new TerminalProgress(stderr, rewrite),
+    progress: new TerminalProgress(stderr, render),
+    render,
+    print: (text) => stdout.write(render(text)),
     printJson: (value) => stdout.write(`${JSON.stringify(value, replacer, 2)}\n`),
     useComposeProject: (name) => suggestions.useComposeProject(name),
   };
@@ -100,6 +98,6 @@ function isDryRun(values: object): boolean {
 
 function interruptedChange(outcome = 'running containers are left as they are'): CliError {
   return new CliError('INTERRUPTED', `interrupted; ${outcome}`, {
-    advice: 'Check the cluster with `rollcall ps`. Run the same command again to resume.',
+    advice: msg`Check the cluster with ${suggest('ps')}. Run the same command again to resume.`,
   });
 }

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { report } from '../../cli.ts';
 import { CliError } from '../../model/errors.ts';
+import { commandLine, msg, suggest } from '../../model/message.ts';
 import { COMMAND } from '../../output/text.ts';
 import { findCommand } from '../index.ts';
 import { recordingHost } from '../test-host.ts';
@@ -9,6 +10,7 @@ import { runCommand } from './run.ts';
 import { Suggestions } from './suggestions.ts';
 
 const ADVICE = 'See `rollcall ps`.';
+const SUGGESTION = msg`See ${suggest('ps')}.`;
 
 it.each([
   ['deploy', 'rollback', 'rollback'],
@@ -24,8 +26,8 @@ it.each([
   ['ps -c blue', 'ps --help', 'ps --help'],
   ['ps -f $&.yaml', 'deploy', "deploy --file '$&.yaml'"],
 ])('after `%s`, `%s` is suggested as `%s`', (line, suggested, expected) => {
-  const text = new Suggestions(line.split(' ')).rewrite(
-    `\`rollcall ${suggested}\`:\n  rollcall ${suggested}\n`,
+  const text = new Suggestions(line.split(' ')).render(
+    msg`${suggest(suggested)}:\n  ${commandLine(suggested)}\n`,
   );
   expect(text).toBe(`\`${COMMAND} ${expected}\`:\n  ${COMMAND} ${expected}\n`);
 });
@@ -33,7 +35,7 @@ it.each([
 it('selects a project that Compose manages by its name', () => {
   const suggestions = new Suggestions(['deploy', '--compose', '-f', 'a.yaml']);
   suggestions.useComposeProject('shop');
-  expect(suggestions.rewrite('`rollcall ps`, `rollcall deploy --compose`')).toBe(
+  expect(suggestions.render(msg`${suggest('ps')}, ${suggest('deploy --compose')}`)).toBe(
     `\`${COMMAND} ps --cluster shop\`, \`${COMMAND} deploy --compose --file a.yaml\``,
   );
 });
@@ -49,16 +51,16 @@ async function captureOutput(words: string[], print: (host: CommandHost) => unkn
 }
 
 it('completes suggestions in results, notices and warnings', async () => {
-  const text = await captureOutput(['deploy', '-c', 'blue'], ({ stdout, stderr, progress }) => {
-    stdout.write(ADVICE);
-    stderr.write(ADVICE);
-    progress.warn(ADVICE);
+  const text = await captureOutput(['deploy', '-c', 'blue'], ({ print, render, stderr, progress }) => {
+    print(SUGGESTION);
+    stderr.write(render(SUGGESTION));
+    progress.warn(SUGGESTION);
   });
   expect(text.match(/ps --cluster blue`/g)).toHaveLength(3);
 });
 
 it('keeps JSON valid', async () => {
-  const text = await captureOutput(['ps', '-f', `Al's "a".yaml`], (host) => host.printJson([ADVICE]));
+  const text = await captureOutput(['ps', '-f', `Al's "a".yaml`], (host) => host.printJson([SUGGESTION]));
   expect(JSON.parse(text)).toEqual([`See \`${COMMAND} ps --file 'Al'\\''s "a".yaml'\`.`]);
 });
 
@@ -75,7 +77,7 @@ it('does not rewrite the output of a job', async () => {
 it("completes an error's advice, but not the log that it quotes", () => {
   const host = recordingHost();
   report(
-    new CliError('NODE_DOWN', 's1 exited', { advice: [`  ${ADVICE}`, ADVICE] }),
+    new CliError('NODE_DOWN', 's1 exited', { advice: [`  ${ADVICE}`, SUGGESTION] }),
     ['up', '-c', 'blue'],
     host,
   );

@@ -1,6 +1,7 @@
 import { shellQuote } from '@rollcall/docker';
 import { Parser } from 'yargs/helpers';
-import { asTyped } from '../../output/text.ts';
+import { renderText, type Text } from '../../model/message.ts';
+import { COMMAND } from '../../output/text.ts';
 import { findCommand } from '../index.ts';
 import { clusterOptions } from '../options/common-options.ts';
 import { namedOptions } from './command.ts';
@@ -22,8 +23,13 @@ export class Suggestions {
     this.#composeProject = name;
   }
 
-  rewrite(text: string): string {
-    return asTyped(text, (words) => this.#missingOptions(words));
+  render(text: Text): string {
+    return renderText(text, (line) => {
+      const words = line.split(' ');
+      const end = words.includes('--') ? words.indexOf('--') : words.length;
+      const own = words.slice(0, end);
+      return [COMMAND, ...own, ...this.#missingOptions(own), ...words.slice(end)].join(' ');
+    });
   }
 
   #missingOptions(words: readonly string[]): string[] {

@@ -2,6 +2,7 @@
 
 import { didYouMean } from '../../model/closest.ts';
 import { CliError } from '../../model/errors.ts';
+import { msg, suggest } from '../../model/message.ts';
 import { commands } from '../index.ts';
 import { type Command, commandName, namedOptions, positionalNames, trailingOption } from './command.ts';
 
@@ -49,7 +50,7 @@ export function unknownCommand(name = ''): CliError | undefined {
   return new CliError('USAGE', problem, {
     advice: commands
       .filter((each) => meant.includes(commandName(each)))
-      .map(({ usage, summary }) => `\`rollcall ${usage}\`: ${summary}`),
+      .map(({ usage, summary }) => msg`${suggest(usage)}: ${summary}`),
   });
 }
 
@@ -85,7 +86,7 @@ export function unexpectedTrailing(words: readonly string[], command: Command): 
   if (words.length === 0 || trailingOption(command) !== undefined) return undefined;
   const problem = `\`${commandName(command)}\` takes nothing after --, but got ${JSON.stringify(words.join(' '))}`;
   return new CliError('USAGE', problem, {
-    advice: "To change a service's command, use `rollcall up --service NAME -- COMMAND`.",
+    advice: msg`To change a service's command, use ${suggest('up --service NAME -- COMMAND')}.`,
   });
 }
 

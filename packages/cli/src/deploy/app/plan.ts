@@ -5,8 +5,10 @@ import { rejectComposeCluster } from '../../cluster/compose-guard.ts';
 import { type SecretTexts, versionSecrets } from '../../cluster/secrets.ts';
 import { type FoundContainer, isOpen, type Spec } from '../../model/container.ts';
 import { differences } from '../../model/differences.ts';
+import { msg, suggest } from '../../model/message.ts';
 import { balancerName } from '../../model/names.ts';
 import { newestNode } from '../../model/nodes.ts';
+import { DEFAULT_SERVICE } from '../../model/service-variables.ts';
 import { whyPinned } from '../../model/swarm.ts';
 import { type Change, planChanges } from '../converge/changes.ts';
 import { runningImageId } from '../converge/running-image.ts';
@@ -152,9 +154,9 @@ async function completeSpecs(
 /** @param others the containers of services that the deploy leaves alone */
 function takenRoutes(targets: readonly ServiceTarget[], others: readonly FoundContainer[]): Problem[] {
   return targets.flatMap((target) =>
-    routeHolders(target, others).map(({ service }) => ({
+    routeHolders(target, others).map(({ service = DEFAULT_SERVICE }) => ({
       path: ['services', target.service, EXTENSION, 'route'],
-      reason: `is taken by ${service}. Choose another, or run \`rollcall down --service ${service}\``,
+      reason: msg`is taken by ${service}. Choose another, or run ${suggest(`down --service ${service}`)}`,
     })),
   );
 }

@@ -4,7 +4,6 @@ import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import type { DockerVariables } from '@rollcall/docker';
 import { CliError } from '../../model/errors.ts';
-import { verbatim } from '../../model/verbatim.ts';
 
 /** The Docker CLI plugin is preferred over the standalone program. */
 const PROGRAMS = [['docker', 'compose'], ['docker-compose']] as const;
@@ -181,7 +180,7 @@ export class Compose {
       const { stderr = '', message } = error as Error & { stderr?: string };
       const lines = stderr.split(/\r?\n/).filter((line) => line.trim() !== '');
       throw new CliError('COMPOSE_FAILED', `\`docker compose ${words[0]}\` failed`, {
-        advice: lines.length > 0 ? lines.slice(-ERROR_LINES).map(verbatim) : message,
+        advice: lines.length > 0 ? lines.slice(-ERROR_LINES) : message,
         cause: error,
       });
     }

@@ -4,6 +4,7 @@ import { parseComposeOrigin } from '../../model/compose-origin.ts';
 import { type ContainerState, type FoundContainer, liveBalancers } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
 import { clusterContainers } from '../../model/labels.ts';
+import { msg, suggest } from '../../model/message.ts';
 import { isJob, type ProjectDefinition, singletonReason } from './definition.ts';
 
 /** This includes crash-looping containers, because a new definition may fix them. */
@@ -56,7 +57,10 @@ export function chooseServices(
       'COMPOSE_UNFIT',
       `two containers of "${service}" cannot run at the same time: it ${reason}`,
       {
-        advice: [advice, 'To deploy only other services, name them: `rollcall deploy --compose SERVICE`.'],
+        advice: [
+          advice,
+          msg`To deploy only other services, name them: ${suggest('deploy --compose SERVICE')}.`,
+        ],
       },
     );
   }

@@ -3,6 +3,7 @@
 import { INTERNAL_ROUTE } from '@rollcall/membership';
 import type { FoundContainer } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
+import { msg, suggest } from '../../model/message.ts';
 import { volumeSource, writtenSources } from '../../model/mounts.ts';
 import { safeOrder } from '../../model/safe-order.ts';
 import { containersOf, type ServiceTarget } from './target.ts';
@@ -60,7 +61,7 @@ export function rejectHandovers(
         'VOLUME_IN_USE',
         `${taker.service} cannot take over ${source} while ${service} writes to it`,
         {
-          advice: `Run \`rollcall down --service ${service}\`, which keeps the data, and then run this command again.`,
+          advice: msg`Run ${suggest(`down --service ${service}`)}, which keeps the data, and then run this command again.`,
         },
       );
     }

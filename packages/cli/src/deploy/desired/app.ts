@@ -4,6 +4,7 @@ import { didYouMean } from '../../model/closest.ts';
 import type { EngineContainer } from '../../model/engine-container.ts';
 import { CliError } from '../../model/errors.ts';
 import { CLUSTER_LABEL } from '../../model/labels.ts';
+import { msg, suggest } from '../../model/message.ts';
 
 /**
  * Finds the container by its name or the start of its ID.
@@ -16,7 +17,7 @@ export function findApp(given: string, all: readonly EngineContainer[]): EngineC
   const cluster = labels[CLUSTER_LABEL];
   if (cluster !== undefined) {
     throw new CliError('APP_UNFIT', `the container ${name} is already a node of the cluster "${cluster}"`, {
-      advice: 'It does not need a sidecar. `rollcall add` is for containers without the Rollcall runtime.',
+      advice: msg`It does not need a sidecar. ${suggest('add')} is for containers without the Rollcall runtime.`,
     });
   }
   if (state !== 'running') {

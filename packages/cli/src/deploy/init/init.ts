@@ -1,5 +1,6 @@
 import { basename, dirname, join, relative } from 'node:path';
 import { CliError } from '../../model/errors.ts';
+import { msg, suggest, type Text } from '../../model/message.ts';
 import { isClusterName } from '../../model/names.ts';
 import { serverName } from '../../model/server-name.ts';
 import { NO_PORT } from '../../model/service-variables.ts';
@@ -35,7 +36,7 @@ export interface InitResult {
   readonly isNew: boolean;
   /** The files that were written, with one line for each change. */
   readonly edits: readonly { readonly path: string; readonly changes: readonly string[] }[];
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Text[];
   /** Whether this run prepared the app for a server. */
   readonly isForServer: boolean;
 }
@@ -151,21 +152,21 @@ function requireHostRoute(main: NodeChoice, services: readonly Service[]): void 
   });
 }
 
-function portWarnings(nodes: readonly NodeChoice[], services: readonly Service[]): string[] {
+function portWarnings(nodes: readonly NodeChoice[], services: readonly Service[]): Text[] {
   const isFirstRun = services.every((each) => !each['x-rollcall']);
   return services.flatMap((service) => {
     const { name, mappings, build } = service;
     const node = nodes.find((each) => each.name === name);
     const unknown = `The port of ${name} is unknown`;
-    const advice = `\`rollcall init --service ${name} --port PORT\``;
+    const advice = suggest(`init --service ${name} --port PORT`);
     if (!node) {
       const isSkipped = isFirstRun && build && mayBeNode(service, services);
       return isSkipped
-        ? [`${unknown}, so it stays a plain container. For zero downtime, run ${advice}.`]
+        ? [msg`${unknown}, so it stays a plain container. For zero downtime, run ${advice}.`]
         : [];
     }
     if (service['x-rollcall']) return [];
-    if (node.port === undefined) return [`${unknown}. Unless its base image exposes one, run ${advice}.`];
+    if (node.port === undefined) return [msg`${unknown}. Unless its base image exposes one, run ${advice}.`];
     const lost = new Set(
       mappings.map(({ written }) => written.target).filter((target) => target !== node.port),
     );

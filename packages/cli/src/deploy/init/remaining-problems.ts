@@ -1,4 +1,5 @@
 import { CliError } from '../../model/errors.ts';
+import type { Text } from '../../model/message.ts';
 import { serverName } from '../../model/server-name.ts';
 import { compileApp } from '../app/file/compile.ts';
 import type { Problem } from '../app/file/problems.ts';
@@ -16,7 +17,7 @@ export async function remainingProblems(
   files: readonly string[],
   isForServer: boolean,
   session: ProjectSession,
-): Promise<readonly string[]> {
+): Promise<readonly Text[]> {
   try {
     const project = await Project.find(files, session);
     if (!project) return [];
@@ -27,7 +28,7 @@ export async function remainingProblems(
     return project.describe([...(isForServer ? publicPorts(document) : []), ...rejected]);
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
-    return [error.message, ...error.advice];
+    return [error.message, ...error.adviceText];
   }
 }
 

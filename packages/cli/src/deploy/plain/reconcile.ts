@@ -6,6 +6,7 @@ import { type DesiredContainer, type FoundContainer, isLive } from '../../model/
 import { differences } from '../../model/differences.ts';
 import { CliError } from '../../model/errors.ts';
 import { plainContainers } from '../../model/labels.ts';
+import { msg, suggest, type Text } from '../../model/message.ts';
 import { defaultPrefix, freeNames } from '../../model/names.ts';
 import type { DeployContext } from '../context.ts';
 import { followToExit } from '../follow-to-exit.ts';
@@ -88,7 +89,7 @@ async function rollBack(
   context: DeployContext,
 ): Promise<CliError> {
   context.progress.note(`${error.message}; rolling back`);
-  let advice = `The previous container of ${service} is running again.`;
+  let advice: Text = `The previous container of ${service} is running again.`;
   try {
     // After an interrupted update, the oldest is the one that last worked.
     const [oldest] = old.toSorted((a, b) => a.createdAt.getTime() - b.createdAt.getTime());
@@ -102,9 +103,9 @@ async function rollBack(
     for (const each of previous) await untilPlainReady(each, mustBeHealthy, context);
   } catch (second) {
     if (!(second instanceof CliError)) throw second;
-    advice = `The rollback failed: ${second.message}. See \`rollcall ps\`.`;
+    advice = msg`The rollback failed: ${second.message}. See ${suggest('ps')}.`;
   }
-  return new CliError(error.code, error.message, { advice: [...error.advice, advice], cause: error });
+  return error.withAdvice(advice);
 }
 
 /** The exited container stays, as a record of the run. As in Compose, there is no timeout. */

@@ -3,7 +3,6 @@ import type { ContainerHealth, Engine } from '../../engine/engine.ts';
 import { isOwnCheck } from '../../engine/health-file.ts';
 import { displayName, type FoundContainer } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
-import { verbatim } from '../../model/verbatim.ts';
 import { logExcerpt } from './log-excerpt.ts';
 import type { NotReady } from './not-ready.ts';
 
@@ -60,7 +59,7 @@ export class HealthWatch {
       this.#passed.add(id);
       return [];
     }
-    const why = `its health check fails: ${verbatim(problem)}`;
+    const why = `its health check fails: ${problem}`;
     if (!isUnhealthy) return [{ node, why, isRejected: false, isUnreachable: false }];
     const advice = [`${displayName(container)}: ${why}`, ...(await logExcerpt(container, this.#engine))];
     throw new CliError('NOT_READY', `Docker has marked ${displayName(container)} unhealthy`, { advice });

@@ -1,4 +1,5 @@
 import type { CliErrorCode } from '../../model/errors.ts';
+import { msg, suggest, type Text } from '../../model/message.ts';
 import { notReadyAdvice } from './advice.ts';
 import type { NotReady } from './not-ready.ts';
 
@@ -13,7 +14,7 @@ export interface Exceeded {
   readonly message: string;
   /** The affected nodes. */
   readonly nodes: readonly NotReady[];
-  readonly advice: readonly string[];
+  readonly advice: readonly Text[];
 }
 
 /** Measures how long something has been true without a break. */
@@ -67,8 +68,7 @@ export class WaitTimeouts {
     const unreachedMs = this.#unreached.ms(unreached.length > 0);
     const lostMs = this.#lost.ms(lost.length > 0);
     if (rejectedMs >= REJECTED_TIMEOUT_MS) {
-      const advice =
-        'Choose other routes with --route, or remove them from the other service. `rollcall ps --json` lists all routes.';
+      const advice = msg`Choose other routes with --route, or remove them from the other service. ${suggest('ps --json')} lists all routes.`;
       const message = `the routes of ${nodeList(rejected)} were rejected`;
       return { code: 'ROUTE_REFUSED', message, nodes: rejected, advice: [advice] };
     }

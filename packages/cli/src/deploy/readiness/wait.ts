@@ -122,7 +122,9 @@ export async function untilReady(
       const first = awaited.find(({ node }) => node === late[0]?.node);
       const log = first && code === 'NOT_READY' ? await logExcerpt(first, engine) : [];
       const reasons = late.map(({ node, why }) => `${titles.get(node)}: ${why}`);
-      const remedies = first?.spec?.isFromFile ? advice.map(asFileKeys) : advice;
+      const remedies = first?.spec?.isFromFile
+        ? advice.map((line) => (typeof line === 'string' ? asFileKeys(line) : line))
+        : advice;
       throw new CliError(code, message, { advice: [...reasons, ...log, ...remedies] });
     }
     progress.waiting(

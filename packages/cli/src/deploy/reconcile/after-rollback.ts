@@ -1,4 +1,5 @@
 import { CliError } from '../../model/errors.ts';
+import { msg, suggest, type Text } from '../../model/message.ts';
 import type { Progress } from '../../model/progress.ts';
 
 /**
@@ -13,12 +14,12 @@ export async function afterRollback(
   rollBack: () => Promise<void>,
 ): Promise<CliError> {
   progress.note(`${error.message}; rolling back ${names.join(', ')}`);
-  let advice = `${names.join(', ')} ${names.length === 1 ? 'was' : 'were'} rolled back.`;
+  let advice: Text = `${names.join(', ')} ${names.length === 1 ? 'was' : 'were'} rolled back.`;
   try {
     await rollBack();
   } catch (second) {
     if (!(second instanceof CliError)) throw second;
-    advice = `The rollback failed: ${second.message}. See \`rollcall ps\`.`;
+    advice = msg`The rollback failed: ${second.message}. See ${suggest('ps')}.`;
   }
-  return new CliError(error.code, error.message, { advice: [...error.advice, advice], cause: error });
+  return error.withAdvice(advice);
 }

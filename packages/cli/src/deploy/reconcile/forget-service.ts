@@ -4,6 +4,7 @@ import { readOverview } from '../../cluster/overview/read-overview.ts';
 import type { Engine } from '../../engine/engine.ts';
 import { type FoundContainer, liveBalancers } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
+import { msg, suggest } from '../../model/message.ts';
 import type { DeployContext } from '../context.ts';
 
 /** This program in a balancer's container releases the routes of a service without nodes. */
@@ -37,7 +38,7 @@ export async function forgetService(
       const hint =
         others.length > 0
           ? `It has nodes outside this cluster's containers: ${others.join(', ')}. Stop them, then try again.`
-          : 'Check `rollcall logs ha`, then try again.';
+          : msg`Check ${suggest('logs ha')}, then try again.`;
       throw new CliError('SERVICE_KEPT', `the balancers did not release the service "${service}"`, {
         advice: [...problems, hint],
       });

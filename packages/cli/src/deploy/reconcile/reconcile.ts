@@ -161,6 +161,6 @@ async function applyStart(step: Step & { do: 'start' }, context: DeployContext):
     if (!(error instanceof CliError && NOT_REMOVED.includes(error.code))) throw error;
     const advice =
       'The container was kept, and will serve requests if it becomes ready. Otherwise, fix the cause and run the command again.';
-    throw new CliError(error.code, error.message, { advice: [...error.advice, advice], cause: error });
+    throw error.withAdvice(advice);
   }
 }

@@ -2,6 +2,7 @@ import type { Engine } from '../../engine/engine.ts';
 import type { Spec } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
 import { serviceFlag } from '../../model/flags.ts';
+import { msg, suggest } from '../../model/message.ts';
 
 /**
  * Rejects specs up front that the engine would reject only when it creates or starts a container.
@@ -17,9 +18,9 @@ export async function requireRunnable(
     const spec = specs.find(({ networks }) => networks?.includes(network));
     const removal = spec?.isFromFile
       ? `${spec.service} in the Compose file`
-      : `the service: \`rollcall up${serviceFlag(spec?.service)} --network-rm ${network}\``;
+      : msg`the service: ${suggest(`up${serviceFlag(spec?.service)} --network-rm ${network}`)}`;
     throw new CliError('NETWORK_ABSENT', `the engine at ${engine.host} has no network "${network}"`, {
-      advice: `Create it with \`docker network create ${network}\`, or remove it from ${removal}.`,
+      advice: msg`Create it with \`docker network create ${network}\`, or remove it from ${removal}.`,
     });
   }
   const most = Math.max(0, ...specs.map(({ cpus = 0 }) => cpus));

@@ -1,5 +1,6 @@
 import { displayName, type FoundContainer } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
+import { msg, suggest, type Text } from '../../model/message.ts';
 import type { Order } from '../../model/order.ts';
 import type { DeployContext } from '../context.ts';
 import { untilReady } from '../readiness/wait.ts';
@@ -31,7 +32,7 @@ export async function rollBack(
   context: DeployContext,
 ): Promise<CliError> {
   context.progress.note(`${error.message}; rolling back`);
-  let advice = [
+  let advice: Text[] = [
     'The deploy was rolled back: the new nodes were removed, and the previous release is in place.',
   ];
   try {
@@ -44,9 +45,9 @@ export async function rollBack(
     advice = [...advice, ...kept.split('\n').filter((line) => line !== '')];
   } catch (second) {
     if (!(second instanceof CliError)) throw second;
-    advice = [`The rollback failed: ${second.message}. See \`rollcall ps\`.`];
+    advice = [msg`The rollback failed: ${second.message}. See ${suggest('ps')}.`];
   }
-  return new CliError(error.code, error.message, { advice: [...error.advice, ...advice], cause: error });
+  return error.withAdvice(...advice);
 }
 
 /** The new nodes are gone before the old ones start, so that two never run on one volume. */

@@ -86,7 +86,7 @@ async function startStandIn(
     if (!(error instanceof CliError)) throw error;
     await removeStandIn('rollback', context);
     const advice = `${balancerName(0)} was not replaced, because its stand-in with the new configuration failed.`;
-    throw new CliError(error.code, error.message, { advice: [...error.advice, advice], cause: error });
+    throw error.withAdvice(advice);
   }
 }
 

@@ -2,6 +2,7 @@ import type { Cluster } from '../../cluster/cluster.ts';
 import { clearPending } from '../../cluster/pending.ts';
 import type { ImageHost } from '../../images/obtain.ts';
 import { CliError, type CliErrorCode } from '../../model/errors.ts';
+import { msg, suggest } from '../../model/message.ts';
 import type { Change } from '../converge/changes.ts';
 import type { ConvergeOptions } from '../converge/converge.ts';
 import { type Convergence, converge } from '../converge/converge.ts';
@@ -35,12 +36,12 @@ export async function convergeOrRestore(
       (second: unknown) => {
         if (!(second instanceof CliError)) throw second;
         return [
-          `The rollback to release ${fallback.number} failed: ${second.message}. Try \`rollcall rollback\`.`,
+          msg`The rollback to release ${fallback.number} failed: ${second.message}. Try ${suggest('rollback')}.`,
         ];
       },
     );
     // A container that never became ready has been removed with the rest.
-    const advice = error.advice.filter((line) => !line.startsWith('The container was kept'));
+    const advice = error.adviceText.filter((line) => !String(line).startsWith('The container was kept'));
     throw new CliError(error.code, error.message, { advice: [...advice, ...outcome], cause: error });
   }
 }

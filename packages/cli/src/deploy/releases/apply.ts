@@ -1,5 +1,6 @@
 import type { Cluster } from '../../cluster/cluster.ts';
 import { withEqualImages } from '../../images/retention/equal-images.ts';
+import { msg, suggest } from '../../model/message.ts';
 import { serviceNodes } from '../../model/nodes.ts';
 import type { Progress } from '../../model/progress.ts';
 import { deployer } from '../app/provenance.ts';
@@ -28,7 +29,7 @@ export async function applyAsRelease(
   });
   for (const { service } of changed.filter(({ spec }) => spec.isFromFile)) {
     progress.warn(
-      `a Compose file defines ${service}. This change skips its before-deploy, and the next \`rollcall deploy\` reverts it.`,
+      msg`a Compose file defines ${service}. This change skips its before-deploy, and the next ${suggest('deploy')} reverts it.`,
     );
   }
   const release = await NextRelease.begin({ ...found, containers }, history, wanted);

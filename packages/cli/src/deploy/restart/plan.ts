@@ -1,6 +1,7 @@
 import { type DesiredContainer, type FoundContainer, isScalable } from '../../model/container.ts';
 import { differences } from '../../model/differences.ts';
 import { CliError } from '../../model/errors.ts';
+import { msg, suggest } from '../../model/message.ts';
 import { freeNames, prefixOf } from '../../model/names.ts';
 import { groupBySlot, serviceNodes } from '../../model/nodes.ts';
 import { safeOrder } from '../../model/safe-order.ts';
@@ -65,6 +66,6 @@ function copyOf(container: FoundContainer, others: readonly FoundContainer[]): D
   }
   const reason = spec ? 'its deploy was interrupted' : 'its label is unreadable';
   throw new CliError('NOT_READY', `${node} cannot be restarted, because ${reason}`, {
-    advice: 'Run `rollcall deploy` first.',
+    advice: msg`Run ${suggest('deploy')} first.`,
   });
 }

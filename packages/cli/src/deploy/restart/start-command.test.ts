@@ -10,7 +10,7 @@ const spec = { image: 'shop', env: {}, service: 'web', isFromFile: true } as con
 
 it('suggests `restart` for a stopped node of an app file, which replaces it', () => {
   const node = foundContainer('s1', { state: 'exited', spec });
-  expect(startCommand(node)).toBe('rollcall restart s1');
+  expect(String(startCommand(node))).toBe('rollcall restart s1');
   const targets = selectTargets(
     { name: 'rollcall', engine: {} as Engine, containers: [node], all: [] },
     's1',
@@ -26,7 +26,7 @@ it('suggests `up` only without an app file', () => {
     plain: [],
     balancers: [{ image: 'ha', env: {} }],
   });
-  expect(startCommand({ ...foundBalancer('ha'), spec: balancers[0] })).toBe('rollcall deploy');
-  expect(startCommand(foundBalancer('ha'))).toBe('rollcall up');
-  expect(startCommand(foundContainer('s1'))).toBe('rollcall up');
+  expect(String(startCommand({ ...foundBalancer('ha'), spec: balancers[0] }))).toBe('rollcall deploy');
+  expect(String(startCommand(foundBalancer('ha')))).toBe('rollcall up');
+  expect(String(startCommand(foundContainer('s1')))).toBe('rollcall up');
 });

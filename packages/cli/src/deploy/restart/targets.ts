@@ -3,6 +3,7 @@ import { findTargets } from '../../cluster/targets.ts';
 import { type FoundContainer, isLive, isPlaceholder, isScalable } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
 import { plainContainers } from '../../model/labels.ts';
+import { msg, suggest } from '../../model/message.ts';
 
 /**
  * A node that the user has stopped is only selected by its own name.
@@ -14,12 +15,12 @@ export function selectTargets(cluster: Cluster, name: string | undefined): Found
   const app = candidates.find(({ spec }) => spec?.app)?.spec?.app;
   if (app) {
     throw new CliError('USAGE', `${name} includes the container ${app.name}, which Rollcall did not start`, {
-      advice: `Restart it with \`docker restart ${app.name}\`, then run \`rollcall add ${app.name}\`.`,
+      advice: msg`Restart it with \`docker restart ${app.name}\`, then run ${suggest(`add ${app.name}`)}.`,
     });
   }
   if (candidates.some(({ spec }) => spec?.isJob)) {
     throw new CliError('USAGE', `${name} is a job, which runs to completion during a deploy`, {
-      advice: `To run it now, use \`rollcall run ${name} -- COMMAND\`.`,
+      advice: msg`To run it now, use ${suggest(`run ${name} -- COMMAND`)}.`,
     });
   }
   const plain = plainContainers(cluster);
@@ -28,7 +29,7 @@ export function selectTargets(cluster: Cluster, name: string | undefined): Found
     candidates.some(({ id, service }) => plain.some((each) => each.service === service && each.id !== id))
   ) {
     throw new CliError('NOT_READY', `${name} cannot be restarted, because its deploy was interrupted`, {
-      advice: 'Run `rollcall deploy` first.',
+      advice: msg`Run ${suggest('deploy')} first.`,
     });
   }
   const isNamed = (each: FoundContainer) => each.node === name || each.role === 'plain';
@@ -40,7 +41,7 @@ export function selectTargets(cluster: Cluster, name: string | undefined): Found
     'NODE_DOWN',
     `${name ?? `the cluster "${cluster.name}"`} has no running node to restart`,
     {
-      advice: 'See `rollcall ps`.',
+      advice: msg`See ${suggest('ps')}.`,
     },
   );
 }

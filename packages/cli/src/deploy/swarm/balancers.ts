@@ -10,6 +10,7 @@ import { endpointPorts, holderTemplate } from '../../engine/swarm/task-template.
 import { labelOf } from '../../engine/swarm/tasks.ts';
 import { type DesiredContainer, type HostPort, liveBalancers } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
+import { msg, suggest } from '../../model/message.ts';
 import { addressOf, hostPorts, PORT_LABEL, portHolders } from '../../model/port-holders.ts';
 import { memberLabel } from '../../model/swarm.ts';
 import type { NodeImage } from '../orchestrator.ts';
@@ -61,7 +62,7 @@ async function dismissHostsWithout(
     if (!host.isMember || host.state !== 'down' || images.isAvailable(image, host)) continue;
     await engine.api.labelHost(host, memberLabel(name), false);
     progress.warn(
-      `the host ${host.name} lacks the balancers' new image. Run \`rollcall deploy\` when it returns.`,
+      msg`the host ${host.name} lacks the balancers' new image. Run ${suggest('deploy')} when it returns.`,
     );
   }
 }
@@ -96,7 +97,7 @@ async function markServingBalancers(context: SwarmContext): Promise<void> {
         'HOST_UNREACHABLE',
         `cannot prepare the replacement of ${balancer.node} on ${balancer.host}: ${why}`,
         {
-          advice: 'Check that host in `rollcall ps`, then run the same command again.',
+          advice: msg`Check that host in ${suggest('ps')}, then run the same command again.`,
         },
       );
     }

@@ -5,6 +5,7 @@ import type { Engine } from '../../engine/engine.ts';
 import { swarmIdentity } from '../../engine/swarm/connect.ts';
 import type { SwarmEngine } from '../../engine/swarm/swarm-engine.ts';
 import { CliError } from '../../model/errors.ts';
+import { msg, suggest } from '../../model/message.ts';
 import type { Progress } from '../../model/progress.ts';
 import type { SwarmHost, SwarmSettings } from '../../model/swarm.ts';
 import { all } from '../reconcile/all.ts';
@@ -43,8 +44,8 @@ export class HostEngines {
       throw new CliError('HOST_UNREACHABLE', `cannot connect to the host ${host.name} ${purpose}`, {
         advice: [
           `The reason: ${error.message}.`,
-          ...error.advice,
-          `To use another address, set x-rollcall.swarm.hosts.${host.name} and run \`rollcall deploy\`.`,
+          ...error.adviceText,
+          msg`To use another address, set x-rollcall.swarm.hosts.${host.name} and run ${suggest('deploy')}.`,
         ],
         cause: error,
       });

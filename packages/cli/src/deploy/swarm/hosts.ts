@@ -6,6 +6,7 @@ import { excludedHosts, misplacedTasks } from '../../engine/swarm/placement.ts';
 import { stateOf } from '../../engine/swarm/tasks.ts';
 import { didYouMean } from '../../model/closest.ts';
 import { CliError } from '../../model/errors.ts';
+import { msg, suggest } from '../../model/message.ts';
 import { drainedLabel, isActive, isShippedName, memberLabel, type SwarmHost } from '../../model/swarm.ts';
 import { servingNodes } from '../readiness/serving.ts';
 import { requireLinks, untilBalancersReady } from './balancers.ts';
@@ -100,12 +101,12 @@ export async function setHostDrained(name: string, isDrained: boolean, context: 
   );
   if (isDrained && stranded) {
     throw new CliError('USAGE', `no other host can run the nodes of ${nodeSpec(stranded.Spec)?.service}`, {
-      advice: 'Check the hosts with `rollcall ps`.',
+      advice: msg`Check the hosts with ${suggest('ps')}.`,
     });
   }
   if (!isDrained && host.state !== 'ready') {
     throw new CliError('HOST_UNREACHABLE', `the host ${host.name} is ${host.state}`, {
-      advice: 'Run this command again when `rollcall ps` shows it as drained.',
+      advice: msg`Run this command again when ${suggest('ps')} shows it as drained.`,
     });
   }
   if (!isDrained) await catchUp([host], state, context);

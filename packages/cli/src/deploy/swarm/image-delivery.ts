@@ -4,6 +4,7 @@ import { type ImageHost, otherEngine } from '../../images/obtain.ts';
 import { replicateImage } from '../../images/ship/replicate.ts';
 import { CliError } from '../../model/errors.ts';
 import { repositoryName } from '../../model/image-name.ts';
+import { msg, suggest } from '../../model/message.ts';
 import { shortImage } from '../../model/release-name.ts';
 import { isShippedName, type SwarmHost, shippedName } from '../../model/swarm.ts';
 import type { NodeImage } from '../orchestrator.ts';
@@ -88,7 +89,7 @@ export class ImageDelivery {
     const title = shortImage(spec.image);
     if (!content) {
       throw new CliError('IMAGE_ABSENT', `the image "${title}" was removed from the manager`, {
-        advice: 'Run `rollcall upgrade`.',
+        advice: msg`Run ${suggest('upgrade')}.`,
       });
     }
     if (!(await hasControlPort(engine, imageId))) {
@@ -144,7 +145,7 @@ export class ImageDelivery {
         // A worker that fails must not look like the loss of the manager, after which nothing is rolled back.
         if (!(error instanceof CliError && error.code === 'ENGINE_ABSENT')) throw error;
         const problem = `the host ${host.name} lacks ${title}, because ${error.message}`;
-        throw new CliError('HOST_UNREACHABLE', problem, { advice: error.advice, cause: error });
+        throw new CliError('HOST_UNREACHABLE', problem, { advice: error.adviceText, cause: error });
       },
     );
   }

@@ -1,6 +1,7 @@
 import { revised } from '../../engine/swarm/task-template.ts';
 import { type FoundContainer, isLive } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
+import { msg, suggest } from '../../model/message.ts';
 import type { Pacing } from '../reconcile/batches.ts';
 import { replaceBalancers } from './balancers.ts';
 import type { SwarmContext } from './context.ts';
@@ -24,7 +25,7 @@ export async function restartTasks(
   );
   if (omitted) {
     throw new CliError('USAGE', `Swarm cannot restart a single node of ${omitted.service}`, {
-      advice: `Run \`rollcall restart ${omitted.service}\`.`,
+      advice: msg`Run ${suggest(`restart ${omitted.service}`)}.`,
     });
   }
   const before = await engine.state();

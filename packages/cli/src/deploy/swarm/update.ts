@@ -5,6 +5,7 @@ import type { Service, ServiceSpec } from '../../engine/swarm/objects.ts';
 import { isWanted, presentTasks, revisionOf } from '../../engine/swarm/tasks.ts';
 import { CliError } from '../../model/errors.ts';
 import { Interruption } from '../../model/interruption.ts';
+import { msg, suggest } from '../../model/message.ts';
 import { afterRollback } from '../reconcile/after-rollback.ts';
 import type { SwarmContext } from './context.ts';
 import { untilConverged } from './wait.ts';
@@ -84,7 +85,7 @@ function needsWrite(spec: ServiceSpec, current: ServiceSpec, isUpdating: boolean
   if (isDeepStrictEqual(shape(spec), shape(current))) return false;
   if (!isUpdating) return true;
   throw new CliError('NOT_READY', `Swarm is still updating ${spec.Name} for an interrupted command`, {
-    advice: 'Run that command again, or `rollcall rollback`.',
+    advice: msg`Run that command again, or ${suggest('rollback')}.`,
   });
 }
 

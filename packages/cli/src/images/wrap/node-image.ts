@@ -8,6 +8,7 @@ import type { Environment, Spec } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
 import { serviceFlag } from '../../model/flags.ts';
 import { commandOf, type LocalImage, portsOf, variablesOf } from '../../model/image-config.ts';
+import { commandLine, msg, type Text } from '../../model/message.ts';
 import { NO_PORT } from '../../model/service-variables.ts';
 import type { ImageHost } from '../obtain.ts';
 import { requireImage } from '../require-image.ts';
@@ -29,7 +30,7 @@ export interface WrapOptions {
   /** Set by `up` and `deploy`, where the user did not request the image. */
   readonly isAutomatic?: boolean;
   /** Returns a command that sets the port, for an error message. */
-  readonly commandFor: (port: AppPort) => string;
+  readonly commandFor: (port: AppPort) => Text;
   readonly host: ImageHost;
 }
 
@@ -63,7 +64,7 @@ export async function nodeImage(
     return current;
   }
   const wrapped = await wrap(engine, image, {
-    commandFor: (port) => `rollcall up${serviceFlag(service)} --image ${image} -e ${PORT}=${port}`,
+    commandFor: (port) => commandLine(`up${serviceFlag(service)} --image ${image} -e ${PORT}=${port}`),
     port: configuredPort(env),
     isAutomatic: true,
     host,
@@ -155,7 +156,7 @@ async function rewrapIfStale(engine: Engine, name: string, host: ImageHost): Pro
   const original = (await engine.imageContent(source))?.digest === label.content ? source : label.finishedId;
   if ((await engine.imageId(original)) === undefined) return undefined;
   if (!(await isWrapped(engine, made.id, made.config.Labels))) return undefined;
-  const commandFor = (port: AppPort) => `rollcall wrap IMAGE --tag ${name} --port ${port}`;
+  const commandFor = (port: AppPort) => commandLine(`wrap IMAGE --tag ${name} --port ${port}`);
   const port = configuredPort(variablesOf(made.config));
   return (await wrap(engine, original, { tag: name, commandFor, port, host })).id;
 }
@@ -181,8 +182,8 @@ function resolvePort(
   const why = ports.length === 0 ? 'exposes no port' : `exposes several ports: ${ports.join(', ')}`;
   throw new CliError('IMAGE_UNFIT', `cannot determine the app's port: the image "${name}" ${why}`, {
     advice: [
-      `Specify the port, as in \`${commandFor(8000)}\`.`,
-      `For an app that serves no requests, such as a queue worker, use \`${commandFor(NO_PORT)}\`.`,
+      msg`Specify the port, as in \`${commandFor(8000)}\`.`,
+      msg`For an app that serves no requests, such as a queue worker, use \`${commandFor(NO_PORT)}\`.`,
     ],
   });
 }

@@ -2,6 +2,7 @@
 import type { ImageContent, ImageStore } from '../../engine/image-store.ts';
 import { isWrapped, parseWrapLabel } from '../../engine/wrap-label.ts';
 import { CliError } from '../../model/errors.ts';
+import { msg, suggest } from '../../model/message.ts';
 
 const IMAGE_ID = /^(?:sha256:)?([0-9a-f]{12,64})$/;
 
@@ -35,7 +36,7 @@ export async function chooseTag(
   }
   if (isAutomatic) return { tag: defaultTag(digest), isAutomatic };
   throw new CliError('NAME_TAKEN', `the name "${tag}" is taken by an image that is not a wrapped ${name}`, {
-    advice: `Choose a name with \`rollcall wrap ${name} --tag NAME\`.`,
+    advice: msg`Choose a name with ${suggest(`wrap ${name} --tag NAME`)}.`,
   });
 }
 

@@ -3,6 +3,7 @@ import * as v from 'valibot';
 import { MAX_NODES } from '../../../model/defaults.ts';
 import { ORDERS } from '../../../model/order.ts';
 import { CONDITIONS } from '../../compose/definition.ts';
+import { NO_TERMINAL } from './problems.ts';
 import {
   boolean,
   bytes,
@@ -133,8 +134,8 @@ const common = {
   container_name: rejected('remove it. Other services reach this one by its service name'),
   network_mode: rejected("remove it. Every container joins the cluster's network"),
   pre_start: rejected('use x-rollcall.before-deploy'),
-  tty: only(['false'], 'is not supported: remove it, and use `rollcall exec` for a terminal'),
-  stdin_open: only(['false'], 'is not supported: remove it, and use `rollcall exec` for a terminal'),
+  tty: only(['false'], String(NO_TERMINAL)),
+  stdin_open: only(['false'], String(NO_TERMINAL)),
 };
 
 /** A service with `x-rollcall`. */

@@ -3,6 +3,7 @@ import { relative } from 'node:path';
 import type * as v from 'valibot';
 import { counted } from '../../../model/counted.ts';
 import { CliError } from '../../../model/errors.ts';
+import { msg, suggest, type Text } from '../../../model/message.ts';
 import type { ComposeFile } from '../find-files.ts';
 import { parseWritten } from './yaml.ts';
 
@@ -10,14 +11,17 @@ export interface Problem {
   /** The keys from the top of the file, such as `['services', 'web', 'ports']`. */
   readonly path: readonly string[];
   /** Completes a sentence that starts with the key. It never contains a value, which could be a secret. */
-  readonly reason: string;
+  readonly reason: Text;
 }
+
+/** A schema's messages are strings, so `issueProblems` restores this one. */
+export const NO_TERMINAL = msg`is not supported: remove it, and use ${suggest('exec')} for a terminal`;
 
 /** Turns a schema's issues into problems. The schema's messages are the reasons. */
 export function issueProblems(issues: readonly v.BaseIssue<unknown>[], at: readonly string[]): Problem[] {
   return issues.map(({ path = [], message }) => ({
     path: [...at, ...path.flatMap(({ key }) => (typeof key === 'string' ? [key] : []))],
-    reason: message,
+    reason: message === String(NO_TERMINAL) ? NO_TERMINAL : message,
   }));
 }
 
@@ -26,7 +30,7 @@ export function problemLines(
   problems: readonly Problem[],
   files: readonly ComposeFile[],
   directory: string,
-): string[] {
+): Text[] {
   const documents = files.map(({ path, text }) => ({ path, content: parseWritten(text) }));
   const lines = problems.map(({ path, reason }) => {
     // The last file that has most of the path is the one that set the key.
@@ -37,12 +41,12 @@ export function problemLines(
       section === 'services' && service !== undefined
         ? `service ${service}: ${keys.join('.') || 'its name'}`
         : path.join('.');
-    return `${file}: ${place} ${reason}`;
+    return msg`${file}: ${place} ${reason}`;
   });
-  return [...new Set(lines)];
+  return [...new Map(lines.map((line) => [String(line), line])).values()];
 }
 
-export function invalidFile(lines: readonly string[]): CliError {
+export function invalidFile(lines: readonly Text[]): CliError {
   return new CliError('APP_FILE_INVALID', `the Compose file has ${counted(lines.length, 'problem')}`, {
     advice: [...lines, 'Nothing was changed. The app file reference in the manual lists the supported keys.'],
   });

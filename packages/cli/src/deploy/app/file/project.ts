@@ -1,6 +1,7 @@
 /** A Compose project on disk. Compose itself merges and interpolates its files. */
 import { dirname } from 'node:path';
 import { CliError } from '../../../model/errors.ts';
+import type { Text } from '../../../model/message.ts';
 import { Compose } from '../../compose/program.ts';
 import { type ComposeFile, findComposeFiles, isAppFile } from '../find-files.ts';
 import { EXTENSION, extensionOf } from './extension.ts';
@@ -111,7 +112,7 @@ export class Project {
   }
 
   /** Describes each problem with its file, service and key. */
-  describe(problems: readonly Problem[]): string[] {
+  describe(problems: readonly Problem[]): Text[] {
     return problemLines(problems, this.files, this.#workingDirectory);
   }
 

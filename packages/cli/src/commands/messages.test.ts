@@ -2,24 +2,25 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { report } from '../cli.ts';
 import { CliError } from '../model/errors.ts';
-import { verbatim } from '../model/verbatim.ts';
+import { msg, suggest } from '../model/message.ts';
 import { TerminalProgress } from '../output/terminal-progress.ts';
-import { asTyped, COMMAND } from '../output/text.ts';
+import { COMMAND } from '../output/text.ts';
+import { Suggestions } from './parser/suggestions.ts';
 import { recordingHost } from './test-host.ts';
 
 it('completes a suggestion, but not the quoted text before it', () => {
   const unit = fc.constantFrom('`rollcall ps`', '\n  rollcall up\n', 'rollcall', ' ', 'x', '$&');
   fc.assert(
     fc.property(fc.string({ unit }), (quoted) => {
-      expect(asTyped(`${verbatim(quoted)}\nSee \`rollcall ps\`.`, () => ['-c blue'])).toBe(
-        `${quoted}\nSee \`${COMMAND} ps -c blue\`.`,
+      expect(new Suggestions(['up', '-c', 'blue']).render(msg`${quoted}\nSee ${suggest('ps')}.`)).toBe(
+        `${quoted}\nSee \`${COMMAND} ps --cluster blue\`.`,
       );
     }),
   );
 });
 
 it('prints quoted text unchanged in progress lines and in every part of an error', () => {
-  const text = verbatim('run `rollcall ps`');
+  const text = 'run `rollcall ps`';
   const host = recordingHost();
   const progress = new TerminalProgress(host.stderr);
   progress.note(text);
