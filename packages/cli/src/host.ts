@@ -1,5 +1,6 @@
 import type { Readable } from 'node:stream';
 import type { Engine } from './engine/engine.ts';
+import type { Clock } from './model/async.ts';
 import type { Output } from './output/stream.ts';
 
 /** The environment in which a command runs. */
@@ -12,6 +13,8 @@ export interface Host {
   readonly stderr: Output;
   /** Aborted by Ctrl-C. */
   readonly signal: AbortSignal;
+  /** The default is the system's clock. */
+  readonly clock?: Clock;
   /** From now on, passes SIGINT, SIGTERM and SIGHUP to a handler, and leaves write errors to the caller. */
   trapSignals?(handler: (signal: NodeJS.Signals) => void): void;
   /** The directory with the sources of Rollcall's images, if the package includes them. */

@@ -1,6 +1,6 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { statusOf } from '@rollcall/docker';
 import type { Engine } from '../engine/engine.ts';
+import { type Clock, poll, systemClock } from '../model/async.ts';
 import type { EngineContainer } from '../model/engine-container.ts';
 import { CliError } from '../model/errors.ts';
 import { LOCK_LABEL } from '../model/labels.ts';
@@ -27,6 +27,7 @@ export interface LockOptions {
   readonly signal: AbortSignal;
   readonly command: string;
   readonly times?: LockTimes;
+  readonly clock?: Clock;
 }
 
 /**
@@ -45,16 +46,16 @@ export class ClusterLock {
 
   /** Waits until the lock is free, and reports who holds it in the meantime. */
   static async take(engine: Engine, cluster: string, options: LockOptions): Promise<ClusterLock> {
-    const { command, progress, signal, times = TIMES } = options;
+    const { command, progress, signal, times = TIMES, clock = systemClock } = options;
     const name = `rollcall.lock.${cluster}`;
     const labels = { [LOCK_LABEL]: JSON.stringify(thisProcess(command)) };
-    const heartbeat = new HeartbeatWatch(engine, times.silenceMs);
-    for (;;) {
+    const heartbeat = new HeartbeatWatch(engine, times.silenceMs, clock);
+    const attempt = async (): Promise<ClusterLock | undefined> => {
       signal.throwIfAborted();
       const id = await engine.reserve(name, labels);
       if (id !== undefined) {
         progress.end();
-        return new ClusterLock(engine, id, times);
+        return new ClusterLock(engine, id, times, clock);
       }
       const other = (await engine.containers()).find((each) => each.name === name);
       if (other) {
@@ -62,19 +63,20 @@ export class ClusterLock {
         if (hasExited(holder) || (await heartbeat.hasStopped(other))) {
           // Remove it by ID, because another waiting command may have taken the name by now.
           await engine.remove(other.id);
-          continue;
+          return await attempt();
         }
         progress.waiting(`\`rollcall ${holder.command}\` (${holder.user}@${holder.host}) to finish`);
       }
-      await sleep(times.retryMs, undefined, { signal });
-    }
+      return undefined;
+    };
+    return await poll({ clock, signal }, { everyMs: times.retryMs }, attempt);
   }
 
-  private constructor(engine: Engine, id: string, times: LockTimes) {
+  private constructor(engine: Engine, id: string, times: LockTimes, clock: Clock) {
     this.#engine = engine;
     this.#id = id;
     this.#times = times;
-    void this.#beat();
+    void this.#beat(clock);
   }
 
   /** Aborts with a `CliError` when another command takes the lock after missed heartbeats. */
@@ -88,10 +90,10 @@ export class ClusterLock {
     await this.#engine.remove(this.#id).catch(() => undefined);
   }
 
-  async #beat(): Promise<void> {
+  async #beat(clock: Clock): Promise<void> {
     const { signal } = this.#released;
     for (let beat = 1; !this.#lost.signal.aborted; beat += 1) {
-      await sleep(this.#times.heartbeatMs, undefined, { signal, ref: false }).catch(() => undefined);
+      await clock.sleep(this.#times.heartbeatMs, signal).catch(() => undefined);
       if (signal.aborted) return;
       const file = { path: HEARTBEAT_FILE, content: String(beat), mode: 0o444, owner: 0 };
       await this.#engine.putFile(this.#id, file).catch((error: Error) => {
@@ -106,9 +108,11 @@ export class ClusterLock {
 class HeartbeatWatch {
   readonly #engine: Engine;
   readonly #timeoutMs: number;
+  readonly #clock: Clock;
   #last: { readonly beat: string; readonly at: number } | undefined;
 
-  constructor(engine: Engine, timeoutMs: number) {
+  constructor(engine: Engine, timeoutMs: number, clock: Clock) {
+    this.#clock = clock;
     this.#engine = engine;
     this.#timeoutMs = timeoutMs;
   }
@@ -117,7 +121,7 @@ class HeartbeatWatch {
     // The read fails while the lock is being released.
     const file = await this.#engine.readFile(id, HEARTBEAT_FILE).catch(() => undefined);
     const beat = `${id} ${file}`;
-    const now = performance.now();
+    const now = this.#clock.now();
     if (this.#last?.beat !== beat) this.#last = { beat, at: now };
     return now - this.#last.at >= this.#timeoutMs;
   }

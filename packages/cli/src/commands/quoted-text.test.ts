@@ -4,6 +4,7 @@ import { Project } from '../deploy/app/file/project.ts';
 import { HealthWatch } from '../deploy/readiness/health-watch.ts';
 import type { ContainerHealth, ContainerLife, Engine } from '../engine/engine.ts';
 import * as polling from '../engine/poll-program.ts';
+import { systemClock } from '../model/async.ts';
 import type { ContainerState } from '../model/container.ts';
 import { containerLabels } from '../model/labels.ts';
 import { engineContainer, foundContainer } from '../model/test-containers.ts';
@@ -43,7 +44,7 @@ it("a failed deploy quotes the health check's output and the app's log unchanged
   const health = { status: 'unhealthy', command: ['check'], timeoutMs: 60_000 } as ContainerHealth;
   const exec = async () => ({ exitCode: 1, stdout: QUOTED, stderr: '' });
   const engine = { ...engineWith('running'), health: async () => health, exec } as unknown as Engine;
-  const watch = await HealthWatch.start([], engine);
+  const watch = await HealthWatch.start([], { engine, clock: systemClock });
   const host = recordingHost();
   await watch.check([foundContainer('s1')]).catch((error) => report(error, ['deploy', '-c', 'blue'], host));
   expect(host.text()).toContain(

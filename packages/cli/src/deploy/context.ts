@@ -2,6 +2,7 @@ import { generateGossipKey } from '@rollcall/membership';
 import { type Cluster, readCluster } from '../cluster/cluster.ts';
 import type { SecretTexts } from '../cluster/secrets.ts';
 import type { FileForContainer } from '../engine/engine.ts';
+import type { Clock } from '../model/async.ts';
 import { READY_TIMEOUT_SECONDS, WATCH_SECONDS } from '../model/defaults.ts';
 import { KEY_FILE } from '../model/mounts.ts';
 import type { Progress } from '../model/progress.ts';
@@ -12,6 +13,7 @@ export interface DeployContext extends Cluster {
   readonly read: () => Promise<Cluster>;
   readonly progress: Progress;
   readonly signal: AbortSignal;
+  readonly clock: Clock;
   /** How long a node may take to become ready. */
   readonly readyTimeoutMs: number;
   /** How long new nodes must serve without a fault before they replace others. */
@@ -41,7 +43,7 @@ export interface RolloutOptions {
  */
 export async function createContext(
   cluster: Cluster,
-  { progress, signal }: Pick<DeployContext, 'progress' | 'signal'>,
+  { progress, signal, clock }: Pick<DeployContext, 'progress' | 'signal' | 'clock'>,
   options: RolloutOptions & { readonly isRollback?: boolean } = {},
   secrets: SecretTexts = new Map(),
 ): Promise<DeployContext> {
@@ -51,6 +53,7 @@ export async function createContext(
     read: () => readCluster(cluster),
     progress,
     signal,
+    clock,
     secrets,
     restartPolicies: new Map(),
     readyTimeoutMs: readyLimit * 1000,

@@ -1,9 +1,9 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { BackendStatus } from '@rollcall/backend';
 import * as v from 'valibot';
 import { type ReadStatus, readStatus, workerState } from '../cluster/node-status.ts';
 import { stopSeconds } from '../engine/create-options.ts';
 import type { Engine } from '../engine/engine.ts';
+import { poll } from '../model/async.ts';
 import { displayName, type FoundContainer } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
 import { msg, suggest } from '../model/message.ts';
@@ -38,13 +38,12 @@ const drainStatus = v.object({
 export async function untilDrained(
   engine: Engine,
   container: FoundContainer,
-  { progress, signal }: Pick<DeployContext, 'progress' | 'signal'>,
+  { progress, signal, clock }: Pick<DeployContext, 'progress' | 'signal' | 'clock'>,
 ): Promise<DrainResult> {
   const node = displayName(container);
   const timeoutMs = stopSeconds(container.spec?.env ?? {}) * 1000 + GRACE_MS;
-  const deadline = performance.now() + timeoutMs;
   let peaks: ReadonlyMap<string, number> = new Map();
-  for (;;) {
+  const result = await poll<DrainResult>({ clock, signal }, { everyMs: POLL_MS, timeoutMs }, async () => {
     const status = await readStatus(engine, container);
     const balancers = balancerDrains(status);
     peaks = updatePeaks(peaks, balancers);
@@ -54,15 +53,14 @@ export async function untilDrained(
         ? { kind: 'worker', hasExited: v.is(exitedWorker, status.roleStatus) }
         : { kind: 'server', balancers, peaks };
     }
-    if (performance.now() >= deadline) {
-      throw new CliError('NOT_DRAINED', `${node} did not drain within ${timeoutMs / 1000} s`, {
-        advice: msg`See ${suggest(`logs ${node}`)}.`,
-      });
-    }
     const inFlight = balancers.map((each) => `${each.node}: ${each.inFlight ?? '?'} in flight`);
     progress.waiting([`${node} to drain`, ...inFlight].join(', '));
-    await sleep(POLL_MS, undefined, { signal });
-  }
+    return false;
+  });
+  if (result) return result;
+  throw new CliError('NOT_DRAINED', `${node} did not drain within ${timeoutMs / 1000} s`, {
+    advice: msg`See ${suggest(`logs ${node}`)}.`,
+  });
 }
 
 function balancerDrains(status: ReadStatus | undefined): readonly BalancerDrain[] {

@@ -22,7 +22,7 @@ import { startedBy } from './reconcile/steps.ts';
 import { removeService } from './remove-service.ts';
 import { restart } from './restart/restart.ts';
 
-type Session = Pick<DeployContext, 'progress' | 'signal'>;
+type Session = Pick<DeployContext, 'progress' | 'signal' | 'clock'>;
 
 /** Runs a cluster on one engine. */
 export class SingleHostOrchestrator implements Orchestrator {

@@ -1,5 +1,6 @@
 import type { Engine } from '../../engine/engine.ts';
 import type { Host } from '../../host.ts';
+import type { Clock } from '../../model/async.ts';
 import type { Text } from '../../model/message.ts';
 import type { Progress } from '../../model/progress.ts';
 import type { Options, ValuesOf } from '../options/options.ts';
@@ -7,6 +8,7 @@ import type { Options, ValuesOf } from '../options/options.ts';
 /** The host, and the progress display that all layers share during one command. */
 export interface CommandHost extends Host {
   readonly progress: Progress;
+  readonly clock: Clock;
   /** Completes each suggested command with the program's name and the options that select the cluster. */
   render(text: Text): string;
   /** Renders a text to stdout. */

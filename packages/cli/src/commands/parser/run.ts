@@ -1,8 +1,8 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { ClusterLock } from '../../cluster/lock.ts';
 import type { Engine } from '../../engine/engine.ts';
 import type { Host } from '../../host.ts';
 import { cleanUpImages } from '../../images/retention/clean-up.ts';
+import { systemClock, within } from '../../model/async.ts';
 import { CliError } from '../../model/errors.ts';
 import { Interruption } from '../../model/interruption.ts';
 import { Message, msg, suggest, type Text } from '../../model/message.ts';
@@ -29,7 +29,7 @@ export async function runCommand(
   suggestions: Suggestions,
 ): Promise<void> {
   const host = createCommandHost(processHost, suggestions);
-  const { progress } = host;
+  const { progress, clock } = host;
   if (!command.locks || isDryRun(values)) {
     const running = command.run(values, { ...host, lock: async () => undefined });
     await untilInterrupted(running, host.signal, () => new CliError('INTERRUPTED', ''));
@@ -40,7 +40,12 @@ export async function runCommand(
   let lock: ClusterLock | undefined;
   let cleanUp: (() => Promise<void>) | undefined;
   const takeLock = async (engine: Engine, cluster: string) => {
-    lock = await ClusterLock.take(engine, cluster, { command: commandName(command), progress, signal });
+    lock = await ClusterLock.take(engine, cluster, {
+      command: commandName(command),
+      progress,
+      signal,
+      clock,
+    });
     cleanUp = () => cleanUpImages(engine, cluster, progress);
     const { lost: taken } = lock;
     taken.addEventListener('abort', () => lost.abort(taken.reason), { once: true });
@@ -50,7 +55,7 @@ export async function runCommand(
     await untilInterrupted(running, signal, interruptedChange);
   } catch (error) {
     const settled = running.catch((late: unknown) => late);
-    const outcome = await Promise.race([settled, sleep(SETTLE_MS, undefined, { ref: false })]);
+    const outcome = await within(clock, SETTLE_MS, settled);
     throw outcome instanceof Interruption ? interruptedChange(outcome.message) : error;
   } finally {
     try {
@@ -71,6 +76,7 @@ function createCommandHost(host: Host, suggestions: Suggestions): Omit<CommandHo
   }
   return {
     ...host,
+    clock: host.clock ?? systemClock,
     progress: new TerminalProgress(stderr, render),
     render,
     print: (text) => stdout.write(render(text)),

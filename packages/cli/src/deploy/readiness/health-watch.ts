@@ -1,10 +1,13 @@
-import { setTimeout as sleep } from 'node:timers/promises';
-import type { ContainerHealth, Engine } from '../../engine/engine.ts';
+import type { ContainerHealth } from '../../engine/engine.ts';
 import { isOwnCheck } from '../../engine/health-file.ts';
+import { within } from '../../model/async.ts';
 import { displayName, type FoundContainer } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
+import type { DeployContext } from '../context.ts';
 import { logExcerpt } from './log-excerpt.ts';
 import type { NotReady } from './not-ready.ts';
+
+type Context = Pick<DeployContext, 'engine' | 'clock'>;
 
 const OUTPUT_LENGTH_MAX = 300;
 
@@ -13,7 +16,7 @@ const OUTPUT_LENGTH_MAX = 300;
  * check only after minutes, so this runs the check's command itself until it passes once.
  */
 export class HealthWatch {
-  readonly #engine: Engine;
+  readonly #context: Context;
   readonly #passed = new Set<string>();
   /** The containers without a custom check, which need not be inspected again. */
   readonly #unchecked = new Set<string>();
@@ -21,16 +24,16 @@ export class HealthWatch {
   readonly #exempt: ReadonlySet<string | undefined>;
 
   /** @param old the nodes that are about to be replaced */
-  static async start(old: readonly FoundContainer[], engine: Engine): Promise<HealthWatch> {
-    const healths = await Promise.all(old.map(({ id }) => engine.health(id)));
+  static async start(old: readonly FoundContainer[], context: Context): Promise<HealthWatch> {
+    const healths = await Promise.all(old.map(({ id }) => context.engine.health(id)));
     const unhealthy = old.filter(
       (node, index) => node.state === 'running' && healths[index]?.status === 'unhealthy',
     );
-    return new HealthWatch(engine, new Set(unhealthy.map(({ service }) => service)));
+    return new HealthWatch(context, new Set(unhealthy.map(({ service }) => service)));
   }
 
-  private constructor(engine: Engine, exempt: ReadonlySet<string | undefined>) {
-    this.#engine = engine;
+  private constructor(context: Context, exempt: ReadonlySet<string | undefined>) {
+    this.#context = context;
     this.#exempt = exempt;
   }
 
@@ -45,7 +48,7 @@ export class HealthWatch {
 
   async #checkOne(container: FoundContainer): Promise<NotReady[]> {
     const { id, node } = container;
-    const health = await this.#engine.health(id);
+    const health = await this.#context.engine.health(id);
     if (!health) return [];
     if (isOwnCheck(health.command)) {
       this.#unchecked.add(id);
@@ -61,14 +64,17 @@ export class HealthWatch {
     }
     const why = `its health check fails: ${problem}`;
     if (!isUnhealthy) return [{ node, why, isRejected: false, isUnreachable: false }];
-    const advice = [`${displayName(container)}: ${why}`, ...(await logExcerpt(container, this.#engine))];
+    const advice = [
+      `${displayName(container)}: ${why}`,
+      ...(await logExcerpt(container, this.#context.engine)),
+    ];
     throw new CliError('NOT_READY', `Docker has marked ${displayName(container)} unhealthy`, { advice });
   }
 
   /** @returns why the check failed; undefined when it passed */
   async #run(id: string, { command, timeoutMs }: ContainerHealth): Promise<string | undefined> {
-    const timeout = sleep(timeoutMs, undefined, { ref: false });
-    const result = await Promise.race([this.#engine.exec(id, command), timeout]);
+    const { engine, clock } = this.#context;
+    const result = await within(clock, timeoutMs, engine.exec(id, command));
     if (!result) return 'it did not finish';
     return result.exitCode === 0
       ? undefined

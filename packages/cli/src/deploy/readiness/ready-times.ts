@@ -5,7 +5,7 @@ export class ReadyTimes {
   readonly #now: () => number;
   readonly #streaks = new Map<string, Streak>();
 
-  constructor(now = () => performance.now()) {
+  constructor(now: () => number) {
     this.#now = now;
   }
 

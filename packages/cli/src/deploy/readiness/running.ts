@@ -1,6 +1,6 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { timesText } from '../../cluster/exits.ts';
 import type { ContainerLife, Engine } from '../../engine/engine.ts';
+import { type Clock, poll } from '../../model/async.ts';
 import { displayName, type FoundContainer } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
 import { logExcerpt } from './log-excerpt.ts';
@@ -12,10 +12,12 @@ const POLL_MS = 50;
 /** Checks that containers keep running. */
 export class RunningWatch {
   readonly #engine: Engine;
+  readonly #clock: Clock;
   /** How often the engine had restarted each at the first check, for whatever reason. */
   readonly #restarts = new Map<string, number>();
 
-  constructor(engine: Engine) {
+  constructor({ engine, clock }: { readonly engine: Engine; readonly clock: Clock }) {
+    this.#clock = clock;
     this.#engine = engine;
   }
 
@@ -56,12 +58,11 @@ export class RunningWatch {
 
   /** Returns the container's state after its next exit, or its current state if it keeps running. */
   async #ended(id: string, first: ContainerLife): Promise<ContainerLife> {
-    const deadline = performance.now() + NEXT_END_MS;
     let life = first;
-    while (life.state === 'running' && performance.now() < deadline) {
-      await sleep(POLL_MS);
-      life = await this.#engine.life(id);
-    }
+    await poll({ clock: this.#clock }, { everyMs: POLL_MS, timeoutMs: NEXT_END_MS }, async () => {
+      if (life.state === 'running') life = await this.#engine.life(id);
+      return life.state !== 'running';
+    });
     return life;
   }
 }

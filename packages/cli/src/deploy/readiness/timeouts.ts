@@ -22,7 +22,7 @@ export class Streak {
   readonly #now: () => number;
   #since: number | undefined;
 
-  constructor(now = () => performance.now()) {
+  constructor(now: () => number) {
     this.#now = now;
   }
 
@@ -46,7 +46,7 @@ export class WaitTimeouts {
    * @param readyTimeoutMs how long they may take to become ready
    * @param forMs how long they then have to stay ready
    */
-  constructor(readyTimeoutMs: number, forMs: number, now = () => performance.now()) {
+  constructor(readyTimeoutMs: number, forMs: number, now: () => number) {
     this.#readyTimeoutMs = readyTimeoutMs;
     this.#forMs = forMs;
     this.#total = new Streak(now);

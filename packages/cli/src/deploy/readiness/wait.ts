@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { ExitWatch, findFault } from '../../cluster/exits.ts';
 import {
   isDrained,
@@ -7,7 +6,7 @@ import {
   type Statuses,
   workerState,
 } from '../../cluster/node-status.ts';
-import type { Engine } from '../../engine/engine.ts';
+import { poll } from '../../model/async.ts';
 import { displayName, type FoundContainer, isLive } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
 import type { DeployContext } from '../context.ts';
@@ -51,8 +50,8 @@ interface Watches {
   readonly exits: ExitWatch;
 }
 
-export function createWatches(engine: Engine): Watches {
-  return { running: new RunningWatch(engine), exits: new ExitWatch(engine) };
+export function createWatches(context: Pick<DeployContext, 'engine' | 'clock'>): Watches {
+  return { running: new RunningWatch(context), exits: new ExitWatch(context.engine) };
 }
 
 /**
@@ -67,16 +66,17 @@ export async function untilReady(
   context: DeployContext,
   verification?: Verification,
 ): Promise<void> {
-  const { engine, progress, readyTimeoutMs, watchMs, signal } = context;
+  const { engine, progress, readyTimeoutMs, watchMs, clock } = context;
   const { forMs = 0, others = [], completing = [], retiring = [] } = verification ?? {};
-  const { running, exits } = verification ?? createWatches(engine);
+  const { running, exits } = verification ?? createWatches(context);
   const all = [...others, ...nodes];
-  const limits = new WaitTimeouts(readyTimeoutMs, completing.length > 0 ? watchMs : forMs);
-  const clock = new WatchClock();
+  const limits = new WaitTimeouts(readyTimeoutMs, completing.length > 0 ? watchMs : forMs, clock.now);
+  const watched = new WatchClock(clock.now);
   const pace = new CheckPace();
   const served = new Set(others);
-  for (;;) {
-    const startedAt = performance.now();
+  let endsAt: number | undefined;
+  const everyMs = (checkMs: number) => pace.pauseMs(checkMs, endsAt && endsAt - clock.now());
+  await poll(context, { everyMs }, async () => {
     const cluster = await context.read();
     const { containers } = cluster;
     const awaited = await running.require(all, containers);
@@ -106,15 +106,14 @@ export async function untilReady(
     const times = verification?.times.record(all, missing);
     const workers = nodes.filter((node) => workerState(own.get(node)) !== undefined);
     const leftMs = Math.max(
-      forMs - clock.ms(nodes, workers, missing),
+      forMs - watched.ms(nodes, workers, missing),
       ...completing.map((node) => watchMs - (times?.get(node) ?? 0)),
     );
-    const endsAt = missing.length === 0 && leftMs > 0 ? performance.now() + leftMs : undefined;
+    endsAt = missing.length === 0 && leftMs > 0 ? clock.now() + leftMs : undefined;
     await verification?.responses?.check(inRotation, cluster);
     if (endsAt && leftMs < CONNECT_AHEAD_MS) await readStatuses(engine, retiring).catch(() => undefined);
     const hasServed = missing.length === 0 && leftMs <= 0;
-    if (hasServed && !verification?.responses?.isUndecided)
-      return verification?.keepsProgress ? undefined : progress.end();
+    if (hasServed && !verification?.responses?.isUndecided) return true;
     const lost = verification ? missing.filter(({ node }) => served.has(node)) : [];
     const exceeded = limits.exceeded(missing, lost);
     if (exceeded) {
@@ -131,9 +130,9 @@ export async function untilReady(
       missing.map(({ node, why }) => `${titles.get(node)} (${shortened(why)})`).join(', ') ||
         `${[...titles.values()].join(', ')} to stay healthy for ${watchMs / 1000} s`,
     );
-    const now = performance.now();
-    await sleep(pace.pauseMs(now - startedAt, endsAt && endsAt - now), undefined, { signal });
-  }
+    return false;
+  });
+  if (!verification?.keepsProgress) progress.end();
 }
 
 /** Selects the containers that are ready now. */

@@ -11,7 +11,7 @@ export class WatchClock {
   readonly #all: Streak;
   readonly #servers: Streak;
 
-  constructor(now = () => performance.now()) {
+  constructor(now: () => number) {
     this.#all = new Streak(now);
     this.#servers = new Streak(now);
   }

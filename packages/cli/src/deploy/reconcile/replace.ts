@@ -59,9 +59,9 @@ async function rollOut(batches: readonly Batch[], context: DeployContext): Promi
   const [responses, health] = await Promise.all([
     // With `--watch 0`, a new node only has to become ready.
     context.watchMs > 0 ? ResponseWatch.start(old, context) : undefined,
-    HealthWatch.start(old, context.engine),
+    HealthWatch.start(old, context),
   ]);
-  const watches = { ...createWatches(context.engine), health, responses, times: new ReadyTimes() };
+  const watches = { ...createWatches(context), health, responses, times: new ReadyTimes(context.clock.now) };
   const phases = planPhases(batches, context.watchMs);
   const attempts: Attempt[] = [];
   const newNodes = () => attempts.flatMap((attempt) => attempt.newNodes);

@@ -85,7 +85,7 @@ export class ResponseWatch {
       old: selectCounts(old, this.#latest),
       new: selectCounts(nodes, this.#latest),
     };
-    const verdict = judge(readings, performance.now(), previous, this.#context.isRollback);
+    const verdict = judge(readings, this.#context.clock.now(), previous, this.#context.isRollback);
     const { fault } = verdict;
     if (!fault) return verdict;
     const failures = ({ urls, total }: NodeResponses) =>

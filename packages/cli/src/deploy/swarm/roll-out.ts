@@ -26,15 +26,15 @@ export async function rollOut(
   context: SwarmContext,
 ): Promise<void> {
   if (specs.length === 0) return;
-  const { engine, watchMs, progress } = context;
+  const { watchMs, progress } = context;
   const { containers } = await context.read();
   const replaced = specs.map((spec) => replacedNodes(spec, before, containers));
   const old = replaced.flat();
   const responses = watchMs > 0 && old.length > 0 ? await ResponseWatch.start(old, context) : undefined;
   // The old nodes may be gone by the time that a probe of a new one fails.
   await all(replaced, async (nodes) => await responses?.probeBeforeStop(nodes, nodes));
-  const health = await HealthWatch.start(old, engine);
-  const watches = { ...createWatches(engine), health, responses, times: new ReadyTimes() };
+  const health = await HealthWatch.start(old, context);
+  const watches = { ...createWatches(context), health, responses, times: new ReadyTimes(context.clock.now) };
   const serving = new Set(before.tasks.filter(({ Status }) => Status.State === 'running').map(nodeName));
   const verified: string[] = [];
   const verifyNew = async (tasks: readonly Task[]) => {
