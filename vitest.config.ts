@@ -1,9 +1,17 @@
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
+import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { Summary } from './tools/workspace/src/summary.js';
 import { testProjects } from './tools/workspace/src/test-projects.js';
+import { slowFirst } from './tools/workspace/src/test-tiers.js';
 
 const path = (relative: string) => fileURLToPath(new URL(relative, import.meta.url));
+
+class SlowFirstSequencer extends BaseSequencer {
+  override async sort(files: TestSpecification[]) {
+    return slowFirst(await super.sort(files));
+  }
+}
 
 export default defineConfig({
   root: path('.'),
@@ -27,6 +35,7 @@ export default defineConfig({
   ],
   test: {
     projects: testProjects(path('.')),
+    sequence: { sequencer: SlowFirstSequencer },
     globalSetup: path('tools/workspace/src/test-directory.js'),
     setupFiles: [path('tools/workspace/src/property-seed.js')],
     // Nx forces colour, and processes that tests start would inherit that setting.

@@ -14,7 +14,7 @@ export interface CondaPackage {
   readonly sha256: string;
 }
 
-/** The packages that `npm test` needs. `micromamba search --json NAME=VERSION` prints both values. */
+/** The packages that the tests need. `micromamba search --json NAME=VERSION` prints both values. */
 const PINNED: Readonly<Record<string, CondaPackage>> = {
   'oauth2-proxy 7.15.1 x64': {
     url: 'https://conda.anaconda.org/conda-forge/linux-64/oauth2-proxy-7.15.1-ha8f183a_0.conda',

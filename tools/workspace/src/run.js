@@ -10,6 +10,7 @@ import { run } from './child.js';
 import { canInstallEngineOn, engineProblem } from './engine-check.js';
 import { isInstalled, isNodeNewEnough } from './preconditions.js';
 import { readSummary } from './summary.js';
+import { planTestRuns } from './test-tiers.js';
 
 const workspace = fileURLToPath(new URL('../../..', import.meta.url));
 /** Written by the reporter `Summary`, printed at the end of `npm test`. */
@@ -44,25 +45,25 @@ async function start() {
 
 async function test() {
   await rm(summary, { force: true });
+  if (!testPlan) throw new Stopped('Choose a tier with --tier=core, --tier=extended or --tier=all.', 2);
   await install();
   // The image builds mostly wait, so the work that needs no image runs alongside them.
-  const steps = /** @type {const} */ ([compileAndTestUnits(), build()]);
+  const steps = /** @type {const} */ ([compileAndTestUnits(testPlan.duringBuild), build()]);
   await Promise.allSettled(steps);
   const [unitExitCode, withEngine] = await Promise.all(steps);
-  const exitCode = await testStep(
-    vitest,
-    ['run', ...(isFullTest ? ['--project=!unit'] : options)],
-    withEngine,
-  );
+  const exitCode = await testStep(vitest, ['run', ...testPlan.afterBuild], withEngine);
   console.log(await readSummary(summary, testRuns));
   return unitExitCode || exitCode;
 }
 
-/** @returns the exit code of the unit tests, which run here only as part of a full test */
-async function compileAndTestUnits() {
+/**
+ * @param {readonly string[] | undefined} args for vitest; without them, this only compiles
+ * @returns the exit code of the unit tests
+ */
+async function compileAndTestUnits(args) {
   // Packages are packed with their declarations. A type error is printed, and the tests still run.
   await testStep(tsc, ['--build'], env);
-  return isFullTest ? await testStep(vitest, ['run', '--project=unit'], env) : 0;
+  return args ? await testStep(vitest, ['run', ...args], env) : 0;
 }
 
 /**
@@ -132,8 +133,8 @@ async function step(what, command, args) {
 }
 
 const [name = '', ...options] = process.argv.slice(2);
-const isFullTest = options.length === 0;
-const testRuns = isFullTest ? 2 : 1;
+const testPlan = planTestRuns(options);
+const testRuns = testPlan?.duringBuild ? 2 : 1;
 const tools = Object.fromEntries(['churn', 'lab', 'bench', 'upgrade'].map((name) => [name, tool(name)]));
 const commands = { start, test, ...tools };
 try {
