@@ -6,8 +6,7 @@ import type { Overview } from '../cluster/overview/overview.ts';
 import { abbreviate } from '../model/abbreviate.ts';
 import { counted } from '../model/counted.ts';
 import { commandLine, joinText, msg, type Text } from '../model/message.ts';
-import { omittedRows, ROWS_MAX } from './long-lists.ts';
-import { list, type Paint, table } from './text.ts';
+import { list, omittedRows, type Paint, ROWS_MAX, table } from './text.ts';
 
 const DAY_MS = 86_400_000;
 /** In a balancer's container. */

@@ -5,8 +5,7 @@ import type { Overview } from '../cluster/overview/overview.ts';
 import type { Published } from '../model/container.ts';
 import { msg, suggest, type Text } from '../model/message.ts';
 import { DUAL_STACK, isLoopback } from '../model/networks.ts';
-import { omittedRows, ROWS_MAX } from './long-lists.ts';
-import { list, type Paint } from './text.ts';
+import { list, omittedRows, type Paint, ROWS_MAX } from './text.ts';
 
 const NO_HTTPS_HOST = [
   'HTTPS is enabled, but no route has a host name to get a certificate for.',

@@ -8,10 +8,9 @@ import { shortImage } from '../model/release-name.ts';
 import { serverName } from '../model/server-name.ts';
 import { DEFAULT_SERVICE, routesVariable } from '../model/service-variables.ts';
 import { certificatesTable, trustNote } from './certificates.ts';
-import { FULL_LIST_HINT } from './long-lists.ts';
 import { routeNotes } from './notes.ts';
 import { balancerAddresses } from './result-text.ts';
-import { age, type Color, list, type Paint, table } from './text.ts';
+import { age, type Color, FULL_LIST_HINT, list, type Paint, table } from './text.ts';
 
 const NOTHING = '-';
 

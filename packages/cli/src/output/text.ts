@@ -2,7 +2,7 @@
 
 import { fileURLToPath } from 'node:url';
 import { styleText } from 'node:util';
-import { joinText, msg, type Text } from '../model/message.ts';
+import { joinText, msg, suggest, type Text } from '../model/message.ts';
 import { commandName } from './command-name.ts';
 import type { Output } from './stream.ts';
 
@@ -55,4 +55,13 @@ export function age(ms: number): string {
   if (seconds < 3600) return `${Math.floor(seconds / 60)} min`;
   if (seconds < 86_400) return `${Math.floor(seconds / 3600)} h`;
   return `${Math.floor(seconds / 86_400)} d`;
+}
+
+/** Keeps the text about a cluster readable when it has thousands of hosts. */
+export const ROWS_MAX = 20;
+export const FULL_LIST_HINT = msg`(${suggest('ps --json')} lists all)`;
+
+/** Returns a line that counts the rows beyond `ROWS_MAX`, if there are any. */
+export function omittedRows({ length }: readonly unknown[]): Text[] {
+  return length > ROWS_MAX ? [msg`and ${length - ROWS_MAX} more ${FULL_LIST_HINT}`] : [];
 }

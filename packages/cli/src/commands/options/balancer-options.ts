@@ -1,8 +1,7 @@
 import { DEFAULT_BALANCER_IMAGE } from '../../deploy/desired/balancers.ts';
 import { DEFAULT_PORTS, HTTPS_PORTS } from '../../deploy/ports/balancer-ports.ts';
 import { volumeTarget } from '../../model/mounts.ts';
-import { parseBind } from '../../model/networks.ts';
-import { address } from './address.ts';
+import { parseAddress, parseBind } from '../../model/networks.ts';
 import { envRemoval, image, port } from './common-options.ts';
 import { integer, list, onOrOff, pairs, repeated, single } from './options.ts';
 import { parseVolume, VOLUME_SYNTAX, volumeRemoval } from './run-options.ts';
@@ -39,8 +38,11 @@ export const portOptions = {
     description: "Port of the first balancer's dashboard and metrics",
     defaultText: `${DEFAULT_PORTS.stats}`,
   }),
-  'stats-bind': address({
+  'stats-bind': single({
     description: 'Host address of the dashboard and metrics, independent of --bind',
+    placeholder: 'ADDRESS',
+    allowed: 'an IP address of the Docker host, 0.0.0.0 for all IPv4 addresses, or :: for all IPv6 addresses',
+    read: parseAddress,
     defaultText: DEFAULT_PORTS.bind,
   }),
 };

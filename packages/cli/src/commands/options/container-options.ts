@@ -5,7 +5,6 @@ import { posix } from 'node:path';
 import type { Entry } from '../../model/run-options.ts';
 import type { Ulimit } from '../../model/run-settings.ts';
 import { list, onOrOff, optionalFlag, pairs, repeated, single, trailingWords } from './options.ts';
-import { parseBytes } from './parse-bytes.ts';
 
 function parseHostName(text: string): string | undefined {
   return /^\w[\w.-]{0,252}$/.test(text) ? text.toLowerCase() : undefined;
@@ -149,3 +148,10 @@ export const containerOptions = {
     }),
   ),
 };
+
+/** Parses a size with Docker's binary units, such as 512m or 1.5GiB, into bytes. Returns undefined if it is invalid. */
+export function parseBytes(text: string): number | undefined {
+  const [, number, unit = 'b'] = /^(\d{1,15}(?:\.\d+)?) ?(?:([kmgt])(?:i?b)?|b)?$/i.exec(text) ?? [];
+  const bytes = Math.floor(Number(number) * 1024 ** 'bkmgt'.indexOf(unit.toLowerCase()));
+  return Number.isSafeInteger(bytes) ? bytes : undefined;
+}

@@ -4,9 +4,8 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { volumeTarget } from '../../model/mounts.ts';
 import { parseAddress } from '../../model/networks.ts';
-import { parseCapability } from './container-options.ts';
+import { parseBytes, parseCapability } from './container-options.ts';
 import { integer, pairs } from './options.ts';
-import { parseBytes } from './parse-bytes.ts';
 import { parseMemory, parseSecret, parseVolume } from './run-options.ts';
 
 const RUNS = { numRuns: 300 };

@@ -5,9 +5,8 @@ import { posix, resolve } from 'node:path';
 import { CliError } from '../../model/errors.ts';
 import type { RunOptions, SecretFile } from '../../model/run-options.ts';
 import { filePath } from './common-options.ts';
-import { containerOptions } from './container-options.ts';
+import { containerOptions, parseBytes } from './container-options.ts';
 import { list, type Option, pairs, repeated, single } from './options.ts';
-import { parseBytes } from './parse-bytes.ts';
 
 /** The mount options that `docker run --volume` accepts. */
 const VOLUME_OPTIONS =
