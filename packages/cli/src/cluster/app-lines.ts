@@ -39,10 +39,14 @@ function extractAppLine(bytes: Buffer, form: Form): Buffer | undefined {
   return bytes.subarray(0, PREFIX.length).equals(PREFIX) ? bytes.subarray(PREFIX.length) : undefined;
 }
 
-/** Returns the lines that the app has logged so far. */
-export async function appLinesSoFar({ container, form }: NodeWithApp, engine: Engine): Promise<StdoutLine[]> {
+/** Returns the lines that the app has logged so far. @param since a time, or empty for all lines */
+export async function appLinesSoFar(
+  { container, form }: NodeWithApp,
+  engine: Engine,
+  since = '',
+): Promise<StdoutLine[]> {
   const lines: StdoutLine[] = [];
-  for await (const { at, bytes } of engine.stdout(container.id, { follow: false })) {
+  for await (const { at, bytes } of engine.stdout(container.id, { follow: false, since })) {
     const line = extractAppLine(bytes, form);
     if (line) lines.push({ at, bytes: line });
   }

@@ -1,8 +1,9 @@
 import { appLinesSoFar, newAppLines, nodesWithApp } from '../cluster/app-lines.ts';
 import { allContainers, type Cluster } from '../cluster/cluster.ts';
+import { byTime, timedLine } from '../cluster/kept-logs.ts';
+import { earlierLogs, type LogQuery, type NamedLine, parseSince, tailOf } from '../cluster/log-query.ts';
 import { findNode, nodeNamed } from '../cluster/lookup.ts';
 import { requireAnyNodes } from '../cluster/unmanaged.ts';
-import type { Orchestrator } from '../deploy/orchestrator.ts';
 import type { Host } from '../host.ts';
 import { displayName, type FoundContainer } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
@@ -10,7 +11,7 @@ import type { Output } from '../output/stream.ts';
 import { type Color, createPaint } from '../output/text.ts';
 import { openCluster } from './open-cluster.ts';
 import { clusterOptions, node } from './options/common-options.ts';
-import { flag, single, type ValuesOf, withoutAlias } from './options/options.ts';
+import { flag, single, withoutAlias } from './options/options.ts';
 import { defineCommand } from './parser/command.ts';
 
 const DEFAULT_TAIL = 100;
@@ -19,14 +20,21 @@ const COLORS: readonly Color[] = ['cyan', 'green', 'magenta', 'yellow', 'blue'];
 const options = {
   node: { ...node, description: 'Name of a node or a service, as shown by `rollcall ps`' },
   follow: flag({ description: 'Follow the logs until you press Ctrl-C', alias: 'f' }),
-  tail: single<number | 'all', number>({
+  tail: single<number | 'all'>({
     description: 'Number of lines to show for each node, or all',
     placeholder: 'N',
     alias: 'n',
-    fallback: DEFAULT_TAIL,
+    defaultText: `${DEFAULT_TAIL}, or all with --since`,
     allowed: 'a number of lines, or all',
     read: (text) => (text === 'all' ? 'all' : /^\d{1,7}$/.test(text) ? Number(text) : undefined),
   }),
+  since: single({
+    description: 'Show only lines since this time, such as 30m, 2d or 2026-03-01T12:00',
+    placeholder: 'TIME',
+    allowed: 'a duration such as 30m or 2d, or a time such as 2026-03-01T12:00',
+    read: (text) => parseSince(text, Date.now()),
+  }),
+  current: flag({ description: 'Leave out the logs of removed containers' }),
   app: flag({ description: "Show only the app's output, unmodified" }),
   ...clusterOptions,
   // -f is short for --follow, as in `docker logs`.
@@ -40,11 +48,15 @@ export const logs = defineCommand({
     "Lines of several nodes are merged by time and prefixed with the node name. Rollcall's own lines are " +
       "JSON, and those of other s6 services start with the service name. Use --app to see only your app's " +
       'output, without a prefix.',
+    'The logs of earlier releases and of failed deploys are included, with up to 5,000 lines or 1 MB for each removed ' +
+      'container. For --tail, the removed containers of a service count as one node. With --follow or the name of an ' +
+      'existing node, they are included only if you pass --since.',
   ],
   options,
   examples: [
     ['Follow the logs of all nodes', 'rollcall logs -f'],
     ['Show the whole log of one node', 'rollcall logs s2 --tail all'],
+    ['Show the last two hours of a service, across deploys', 'rollcall logs web --since 2h'],
     ["Process your app's JSON logs", 'rollcall logs --app | jq .msg'],
     ["Show the balancer's warnings", 'rollcall logs ha | grep \'"level":"warn"\''],
   ],
@@ -52,41 +64,42 @@ export const logs = defineCommand({
   async run(values, host) {
     const orchestrator = await openCluster(values, host);
     const found = await requireAnyNodes(await orchestrator.read());
-    const containers =
-      values.node === undefined ? allContainers(found) : selectContainers(found, values.node);
-    if (values.app) await showApps(found, containers, values, host);
-    else await (values.follow ? follow : show)(orchestrator, containers, values, host);
+    const { node: name, since = '', tail = since ? 'all' : DEFAULT_TAIL, app } = values;
+    const query = { name, since, tail, app };
+    const all = allContainers(found);
+    // A node comes before a service with the same name.
+    const named = name === undefined ? undefined : nodeNamed(all, name);
+    const containers = named ? [named] : all.filter(({ service }) => name === undefined || service === name);
+    // Names are reused, so a node's name means only the existing node unless the user requests a period.
+    const isCurrent =
+      values.current || (!since && containers.length > 0 && (named !== undefined || values.follow));
+    const earlier = isCurrent ? undefined : await earlierLogs(found, query);
+    if (name !== undefined && containers.length === 0 && !earlier)
+      findNode({ ...found, containers: all }, name);
+    const view = { ...query, containers, earlier: earlier ?? [], follow: values.follow };
+    await (app ? showApps : showAll)(view, found, host);
   },
 });
 
-/** A node comes before a service with the same name. @throws CliError `NODE_UNKNOWN` */
-function selectContainers(cluster: Cluster, name: string): FoundContainer[] {
-  const containers = allContainers(cluster);
-  const ofService = nodeNamed(containers, name) ? [] : containers.filter(({ service }) => service === name);
-  return ofService.length > 0 ? ofService : [findNode({ ...cluster, containers }, name)];
+interface View extends LogQuery {
+  readonly containers: readonly FoundContainer[];
+  readonly earlier: readonly NamedLine[];
+  readonly follow: boolean;
 }
 
-type Values = ValuesOf<typeof options>;
-
 /** Existing lines are sorted by time. New lines follow as the engine sends them. */
-async function showApps(
-  { engine }: Cluster,
-  containers: readonly FoundContainer[],
-  { tail, follow: isFollowed }: Values,
-  { stdout, signal }: Host,
-): Promise<void> {
+async function showApps(view: View, { engine }: Cluster, { stdout, signal }: Host): Promise<void> {
+  const { containers, earlier, since, tail } = view;
   const nodes = await nodesWithApp(containers, engine);
-  if (nodes.length === 0) throw noApp(containers);
-  const soFar = await Promise.all(nodes.map((node) => appLinesSoFar(node, engine)));
+  if (containers.length > 0 && nodes.length + earlier.length === 0) throw noApp(containers);
+  const soFar = await Promise.all(nodes.map((node) => appLinesSoFar(node, engine, since)));
   // The engine's own tail option would also count the lines of other s6 services.
-  const last = soFar.flatMap((lines) =>
-    tail === 'all' ? lines : lines.slice(Math.max(0, lines.length - tail)),
-  );
-  for (const { bytes } of last.sort(byTime)) stdout.write(bytes);
-  if (!isFollowed) return;
+  const last = soFar.flatMap((lines) => tailOf(lines, tail));
+  for (const { bytes } of [...earlier, ...last].sort(byTime)) stdout.write(bytes);
+  if (!view.follow) return;
   await Promise.all(
     nodes.map(async (node, index) => {
-      const after = soFar[index]?.at(-1)?.at ?? '';
+      const after = soFar[index]?.at(-1)?.at ?? since;
       for await (const line of newAppLines(node, after, engine, signal)) stdout.write(line);
     }),
   );
@@ -100,60 +113,35 @@ function noApp(containers: readonly FoundContainer[]): CliError {
   });
 }
 
-const byTime = (a: { readonly at: string }, b: { readonly at: string }) =>
-  a.at < b.at ? -1 : a.at > b.at ? 1 : 0;
-
-/** Each node's lines are in order, but lines of different nodes are interleaved as they arrive. */
-async function follow(
-  orchestrator: Orchestrator,
-  containers: readonly FoundContainer[],
-  { tail }: Values,
-  { stdout, signal }: Host,
-): Promise<void> {
-  await Promise.all(
-    containers.map(async (container, index) => {
-      const prefix = linePrefix(container, index, containers, stdout);
-      for await (const line of orchestrator.logs(container, { follow: true, tail, signal })) {
-        stdout.write(`${prefix}${line}\n`);
-      }
-    }),
-  );
+/** Lines are sorted by the engine's time, which is not shown. Followed ones are interleaved as they arrive. */
+async function showAll(view: View, { engine }: Cluster, { stdout, signal }: Host): Promise<void> {
+  const { containers, earlier, follow, since, tail } = view;
+  const prefixes = linePrefixes([...containers.map(displayName), ...earlier.map(({ name }) => name)], stdout);
+  const print = (name: string, text: string) => stdout.write(`${prefixes.get(name)}${text}\n`);
+  const read = (use: (name: string, line: string) => void) =>
+    Promise.all(
+      containers.map(async (container) => {
+        for await (const line of engine.logs(container.id, {
+          follow,
+          since,
+          tail,
+          signal,
+          timestamps: !follow,
+        }))
+          use(displayName(container), line);
+      }),
+    );
+  const lines = [...earlier];
+  if (!follow) await read((name, line) => lines.push({ name, ...timedLine(line) }));
+  for (const { name, bytes } of lines.sort(byTime)) print(name, bytes.toString().replace(/\r?\n$/, ''));
+  if (follow) await read(print);
 }
 
-/** Lines of several nodes are sorted by the engine's time, which is not shown. */
-async function show(
-  orchestrator: Orchestrator,
-  containers: readonly FoundContainer[],
-  { tail }: Values,
-  { stdout }: Host,
-): Promise<void> {
-  const perNode = await Promise.all(containers.map((each) => timedLines(orchestrator, each, tail)));
-  const merged = containers.flatMap((container, index) => {
-    const prefix = linePrefix(container, index, containers, stdout);
-    return (perNode[index] ?? []).map(({ at, text }) => ({ at, text: `${prefix}${text}\n` }));
-  });
-  merged.sort(byTime);
-  for (const { text } of merged) stdout.write(text);
-}
-
-async function timedLines(orchestrator: Orchestrator, container: FoundContainer, tail: Values['tail']) {
-  const lines: { at: string; text: string }[] = [];
-  for await (const line of orchestrator.logs(container, { follow: false, tail, timestamps: true })) {
-    const space = line.indexOf(' ');
-    // Timestamps are in UTC with nine decimal places, so they sort as strings.
-    lines.push({ at: line.slice(0, space), text: line.slice(space + 1) });
-  }
-  return lines;
-}
-
-function linePrefix(
-  container: FoundContainer,
-  index: number,
-  containers: readonly FoundContainer[],
-  stdout: Output,
-): string {
-  if (containers.length === 1) return '';
-  const width = Math.max(...containers.map((each) => displayName(each).length));
-  const color = COLORS[index % COLORS.length] ?? 'cyan';
-  return `${createPaint(stdout)(color, displayName(container).padEnd(width))} | `;
+function linePrefixes(all: readonly string[], stdout: Output): Map<string, string> {
+  const names = [...new Set(all)];
+  const width = Math.max(...names.map(({ length }) => length));
+  const paint = createPaint(stdout);
+  const prefix = (name: string, index: number) =>
+    `${paint(COLORS[index % COLORS.length] ?? 'cyan', name.padEnd(width))} | `;
+  return new Map(names.map((name, index) => [name, names.length > 1 ? prefix(name, index) : '']));
 }

@@ -29,12 +29,12 @@ export async function* logLines(
   host: string,
   options: LogOptions,
 ): AsyncGenerator<string> {
-  const { tail, timestamps = false, stream } = options;
+  const { timestamps = false, stream } = options;
   const query = {
     stdout: stream !== 'stderr',
     stderr: stream !== 'stdout',
     timestamps,
-    ...(tail !== 'all' && { tail }),
+    ...range(options),
   };
   for await (const { text } of linesOf(chunks(source, host, query, options))) yield text;
 }
@@ -44,14 +44,17 @@ export function timedStdout(
   host: string,
   options: StdoutOptions,
 ): AsyncGenerator<StdoutLine> {
-  const { since } = options;
   const query = {
     stdout: true,
     stderr: false,
     timestamps: true,
-    ...(since && { since: Math.floor(Date.parse(since) / 1000) }),
+    ...range(options),
   };
   return stdoutLines(chunks(source, host, query, options));
+}
+
+function range({ tail = 'all', since }: Partial<LogOptions>): Pick<LogQuery, 'tail' | 'since'> {
+  return { ...(tail !== 'all' && { tail }), ...(since && { since: Math.floor(Date.parse(since) / 1000) }) };
 }
 
 /** An aborted signal ends the log without an error. */

@@ -75,12 +75,14 @@ export interface LogOptions {
   readonly stream?: 'stdout' | 'stderr';
   /** Begin each line with the engine's time. */
   readonly timestamps?: boolean;
+  /** A time in ISO 8601. Lines from earlier seconds are skipped. */
+  readonly since?: string;
   readonly signal?: AbortSignal;
 }
 
-export interface StdoutOptions extends Pick<LogOptions, 'follow' | 'signal'> {
-  /** The `at` of a line. Lines from earlier seconds are skipped. */
-  readonly since?: string;
+export interface StdoutOptions extends Pick<LogOptions, 'follow' | 'signal' | 'since'> {
+  /** As in `LogOptions`, so it also counts the lines of stderr. */
+  readonly tail?: number;
 }
 
 export interface StdoutLine {
@@ -133,9 +135,14 @@ export interface Engine extends ImageStore {
   /**
    * Creates a container that is never started, to reserve its name.
    *
-   * @returns its ID; undefined while another container has the name
+   * @param imageId an image that the container protects from removal
+   * @returns its ID; undefined while another container has the name, or if that image is gone
    */
-  reserve(name: string, labels: Readonly<Record<string, string>>): Promise<string | undefined>;
+  reserve(
+    name: string,
+    labels: Readonly<Record<string, string>>,
+    imageId?: string,
+  ): Promise<string | undefined>;
 
   /** Creates a container of a cluster, and does not start it. @returns its ID */
   create(cluster: string, container: DesiredContainer): Promise<string>;

@@ -13,6 +13,8 @@ export const LOCK_LABEL = 'rollcall.lock';
 export const PENDING_LABEL = 'rollcall.pending';
 /** The label of a container that only gives access to files. A killed command may leave one behind. */
 export const TEMPORARY_LABEL = 'rollcall.temporary';
+/** The label of a container that only keeps the image of a release. Its value is the cluster. */
+export const PIN_LABEL = 'rollcall.pin';
 const NODE_LABEL = 'rollcall.node';
 const ROLE_LABEL = 'rollcall.role';
 /** Backends only. */
@@ -63,7 +65,7 @@ const labels = v.object({
 
 /** Whether the CLI has created a container for its own use, in which case the version of its image does not matter. */
 export function isAuxiliary(all: Readonly<Record<string, string>>): boolean {
-  return LOCK_LABEL in all || PENDING_LABEL in all || TEMPORARY_LABEL in all;
+  return LOCK_LABEL in all || PENDING_LABEL in all || TEMPORARY_LABEL in all || PIN_LABEL in all;
 }
 
 /** The labels that all nodes of one service have in common, or all balancers. */

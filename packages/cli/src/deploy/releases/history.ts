@@ -1,8 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as v from 'valibot';
 import type { Cluster } from '../../cluster/cluster.ts';
+import { logsVolume } from '../../cluster/kept-logs.ts';
 import { shortName } from '../../images/own-images.ts';
 import { CLUSTER_LABEL } from '../../model/labels.ts';
+import { pinsOf } from '../../model/pins.ts';
 import { isReleaseName } from '../../model/release-name.ts';
 import { type AppRecord, parseAppRecord } from './app-record.ts';
 import { type Release, releaseFile } from './release.ts';
@@ -45,14 +47,17 @@ export class History {
   }
 
   /**
-   * Deletes the releases of a cluster that has no containers, and the tags of its images. The app's record stays while
-   * it guards data that was left.
+   * Deletes the releases of a cluster that has no containers, with their logs, pins and image tags. The app's record
+   * stays while it guards data that was left.
    */
   async discard(): Promise<void> {
     const place = this.#place;
     const { isProtected, repository, left = [] } = this.#app;
     if (left.length > 0 && (isProtected || repository)) await this.#write(FILES.map((name) => [name, '']));
     else await place.engine.volumes.discard(volumeName(place.name));
+    await place.engine.volumes.discard(logsVolume(place.name));
+    const pins = pinsOf({ name: place.name, all: await place.engine.containers() });
+    await Promise.all(pins.map(({ id }) => place.engine.remove(id)));
     // Image retention would keep the last wrapped images, which nothing can name without the history.
     await untag(place, (name) => isReleaseName(name.replace(/-node$/, ''), place.name));
   }

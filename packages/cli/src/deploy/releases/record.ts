@@ -5,6 +5,7 @@ import { clearPending, pendingRelease } from '../../cluster/pending.ts';
 import { collectSecrets } from '../../cluster/secrets.ts';
 import type { FoundContainer, Spec } from '../../model/container.ts';
 import { differences } from '../../model/differences.ts';
+import type { Progress } from '../../model/progress.ts';
 import { releaseName } from '../../model/release-name.ts';
 import { allDependencies, countOf } from '../converge/changes.ts';
 import { runsSource } from '../converge/running-image.ts';
@@ -18,6 +19,7 @@ import {
   serviceKeys,
 } from '../converge/target.ts';
 import type { History } from './history.ts';
+import { pinReleases, pinRunning } from './pins.ts';
 import {
   isAsReleased,
   type Provenance,
@@ -40,34 +42,44 @@ export class NextRelease {
   readonly #history: History;
   readonly #number: number;
   readonly #containers: readonly FoundContainer[];
+  readonly #progress: Progress | undefined;
+  readonly #cluster: Cluster;
+  /** The number for a state that the history does not know, such as that of a cluster from an earlier version. */
+  readonly #unrecorded: number | undefined;
 
-  /** First records a state that the history does not know, such as that of a cluster from an earlier version. */
   static async begin(cluster: Cluster, known: History, wanted: readonly Wanted[]): Promise<NextRelease> {
+    const next = new NextRelease(cluster, known, wanted);
+    await next.begin();
+    return next;
+  }
+
+  /** Changes nothing, so a dry run can use it. */
+  constructor(cluster: Cluster, history: History, wanted: readonly Wanted[], progress?: Progress) {
     const containers = serviceContainers(cluster);
-    const last = known.releases[0]?.number ?? 0;
-    const unfinished = releasedContainers(containers).filter((each) => isUnfinished(each, known));
+    const last = history.releases[0]?.number ?? 0;
+    const unfinished = releasedContainers(containers).filter((each) => isUnfinished(each, history));
     const hasNodes = containers.some(({ role }) => role === 'backend');
-    const { current } = known;
+    const { current } = history;
     const isWhole = unfinished.length === 0 && !(current && pendingRelease(cluster) === current.number);
-    if (isWhole && hasNodes && !(current && runsRelease(containers, current, 'backend'))) {
-      await record(cluster, known, last + 1, {}, []);
-    }
-    const highest = Math.max(
-      known.releases[0]?.number ?? 0,
-      ...unfinished.map(({ spec }) => spec?.release ?? 0),
-    );
+    const isKnown = current && runsRelease(containers, current, 'backend');
+    this.#unrecorded = isWhole && hasNodes && !isKnown ? last + 1 : undefined;
+    const highest = Math.max(this.#unrecorded ?? last, ...unfinished.map(({ spec }) => spec?.release ?? 0));
     const isResumed =
       unfinished.length > 0 &&
       unfinished.every((container) =>
         wanted.every((each) => containersOf(each, [container]).length === 0 || isUpToDate(container, each)),
       );
-    return new NextRelease(known, isResumed ? highest : highest + 1, containers);
+    this.#number = isResumed ? highest : highest + 1;
+    this.#cluster = cluster;
+    this.#history = history;
+    this.#containers = containers;
+    this.#progress = progress;
   }
 
-  private constructor(history: History, number: number, containers: readonly FoundContainer[]) {
-    this.#history = history;
-    this.#number = number;
-    this.#containers = containers;
+  /** Makes sure that a rollback can return to what runs now. */
+  async begin(): Promise<void> {
+    if (this.#unrecorded !== undefined) await record(this.#cluster, this.#history, this.#unrecorded, {}, []);
+    await pinRunning(this.#cluster, this.#history, this.#progress);
   }
 
   isUnfinished(container: FoundContainer): boolean {
@@ -100,6 +112,7 @@ export class NextRelease {
       ? current
       : await record(cluster, this.#history, this.#number, provenance, targets);
     if (pendingRelease(cluster) !== undefined) await clearPending(cluster);
+    await pinReleases(cluster, this.#history, this.#progress);
     if (!isCurrent) await this.#history.pruneImages(containers.flatMap(({ spec }) => spec?.image ?? []));
     return release;
   }

@@ -2,12 +2,9 @@
 
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { FoundContainer } from '../../model/container.ts';
-import { CliError } from '../../model/errors.ts';
 import { volumeSource } from '../../model/mounts.ts';
-import { releaseName } from '../../model/release-name.ts';
 import { type Change, countOf, isDeployed, planChanges } from '../converge/changes.ts';
 import type { Convergence } from '../converge/converge.ts';
-import { runningImageId, runsSource } from '../converge/running-image.ts';
 import { rejectHandovers } from '../converge/succession.ts';
 import {
   containersOf,
@@ -16,7 +13,8 @@ import {
   serviceContainers,
   serviceKeys,
 } from '../converge/target.ts';
-import { isAsReleased, type Release, type ReleasedService, releasedContainers } from './release.ts';
+import { type Release, type ReleasedService, releasedContainers } from './release.ts';
+import { releasedImage, runsReleasedImage } from './released-image.ts';
 
 export interface Restoration extends Convergence {
   /** Explains each plain container that stays as it is. */
@@ -45,17 +43,13 @@ export async function planRestoration(
   const targets: ServiceTarget[] = [];
   for (const released of release.services) {
     const holders = stateful.filter((container) => holdsDataOf(container, released));
-    const isSameImage = await Promise.all(
-      holders.map(
-        (each) => isAsReleased(each, released) || runsSource(each, released.image ?? '', cluster.engine),
-      ),
-    );
+    const isSameImage = await Promise.all(holders.map((each) => runsReleasedImage(each, released, cluster)));
     if (isSameImage.includes(false)) continue;
     for (const holder of holders) kept.delete(holder);
     const existing = containersOf(released, counts);
     const count = existing.length > 0 ? countOf(existing) : released.count;
     const { dependsOn = [] } = released;
-    targets.push({ ...(await withImage(released, release, containers, cluster)), count, dependsOn });
+    targets.push({ ...(await releasedImage(released, release, containers, cluster)), count, dependsOn });
   }
   rejectHandovers(targets, containers);
   const staying = serviceKeys([...kept]);
@@ -96,37 +90,5 @@ function holdsDataOf({ service, mounts }: FoundContainer, released: ReleasedServ
   return (
     released.role === 'plain' &&
     mounts.some(({ source, isWritable }) => isWritable && sources.includes(source))
-  );
-}
-
-async function withImage(
-  released: ReleasedService,
-  { number }: Release,
-  containers: readonly FoundContainer[],
-  { name, engine }: Cluster,
-): Promise<Pick<ServiceTarget, 'service' | 'role' | 'spec' | 'imageId'>> {
-  const { service, role, spec, image } = released;
-  const running = containersOf(released, containers).find((each) => isAsReleased(each, released));
-  if (running?.spec) return { service, role, spec: running.spec, imageId: running.imageId };
-  // The original name is easier to read, but it may have moved to another build.
-  const named = await engine.imageContent(spec.image);
-  if (named && releaseName(name, named.digest) === image) {
-    return {
-      service,
-      role,
-      spec,
-      imageId: await runningImageId(containersOf(released, containers), spec.image, engine),
-    };
-  }
-  if (image !== undefined && (await engine.imageId(image)) !== undefined) {
-    return { service, role, spec: { ...spec, image }, imageId: undefined };
-  }
-  throw new CliError(
-    'IMAGE_ABSENT',
-    `the image of ${service} in release ${number} was removed from the engine`,
-    {
-      advice:
-        'Check out that version and deploy it. `docker image prune --all` removes the images of earlier releases.',
-    },
   );
 }

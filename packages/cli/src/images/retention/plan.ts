@@ -5,6 +5,7 @@ import { parseWrapLabel } from '../../engine/wrap-label.ts';
 import type { EngineContainer } from '../../model/engine-container.ts';
 import { keptName, parseKeptName, shortId } from '../../model/kept-name.ts';
 import { CLUSTER_LABEL } from '../../model/labels.ts';
+import { pinsOf } from '../../model/pins.ts';
 
 /** How many wrapped images of earlier releases a cluster keeps, for a quick rollback. */
 const SPARE_IMAGES = 2;
@@ -28,34 +29,41 @@ export function planRetention(
 ): RetentionPlan {
   const own = containers.filter(({ labels }) => labels[CLUSTER_LABEL] === cluster);
   const needed = new Set(own.map(({ imageId }) => shortId(imageId)));
+  const pinned = new Set(pinsOf({ name: cluster, all: containers }).map(({ imageId }) => imageId));
   const inUse = new Set(containers.map(({ imageId }) => imageId));
-  const pinsOf = ({ names }: ListedImage) => names.filter((name) => parseKeptName(name)?.cluster === cluster);
+  const keptTags = ({ names }: ListedImage) =>
+    names.filter((name) => parseKeptName(name)?.cluster === cluster);
   // A recovered image is kept under the ID of the one that it stands in for.
   const isNeeded = (image: ListedImage) =>
     needed.has(shortId(image.id)) ||
-    pinsOf(image).some((pin) => needed.has(parseKeptName(pin)?.shortId ?? ''));
+    keptTags(image).some((tag) => needed.has(parseKeptName(tag)?.shortId ?? ''));
   const generatedName = (image: ListedImage) => (wrapped.has(image.id) ? automaticName(image) : undefined);
 
-  const unneeded = images.filter((image) => pinsOf(image).length > 0 && !isNeeded(image));
+  const unneeded = images.filter((image) => keptTags(image).length > 0 && !isNeeded(image));
   const spare = unneeded
     .filter((image) => generatedName(image) !== undefined)
     .sort((a, b) => b.createdAt.getTime() - a.createdAt.getTime())
     .slice(0, SPARE_IMAGES);
   const released = unneeded.flatMap((image) => {
-    const pins = pinsOf(image);
+    // The tag marks the image for removal once it is unpinned.
+    if (pinned.has(image.id)) return [];
+    const tags = keptTags(image);
     // After `down`, the newest wrapped images keep only their own names.
-    if (spare.includes(image)) return own.length > 0 ? [] : pins;
-    const others = image.names.filter((name) => !pins.includes(name));
+    if (spare.includes(image)) return own.length > 0 ? [] : tags;
+    const others = image.names.filter((name) => !tags.includes(name));
     // The engine does not remove the last name of an image that has containers.
-    if (inUse.has(image.id)) return others.length > 0 ? pins : [];
-    return others.every((name) => name === generatedName(image)) ? [...others, ...pins] : pins;
+    if (inUse.has(image.id)) return others.length > 0 ? tags : [];
+    return others.every((name) => name === generatedName(image)) ? [...others, ...tags] : tags;
   });
   const dangling = images.filter(
     ({ id, names, hasDigest }) => names.length === 0 && !hasDigest && wrapped.has(id) && !inUse.has(id),
   );
   // Skip untagged images: a rebuild cannot move their tag, and removing the kept tag would delete them.
   const unkept = images.filter(
-    (image) => needed.has(shortId(image.id)) && image.names.length > 0 && !isKeptAs(image, cluster),
+    (image) =>
+      (needed.has(shortId(image.id)) || pinned.has(image.id)) &&
+      image.names.length > 0 &&
+      !isKeptAs(image, cluster),
   );
   return { keep: unkept.map(({ id }) => id), remove: [...released, ...dangling.map(({ id }) => id)] };
 }
