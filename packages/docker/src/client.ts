@@ -61,6 +61,16 @@ export function dockerAt(variables: DockerVariables): Docker {
   return client({ protocol: 'http', host: hostname, port: port || PORT });
 }
 
+const versions = new WeakMap<Docker, Dockerode.DockerVersion>();
+
+/** The engine's version and architecture, as it first reported them to this client. */
+export async function versionOf(docker: Docker, abortSignal?: AbortSignal): Promise<Dockerode.DockerVersion> {
+  const version =
+    versions.get(docker) ?? (await (abortSignal ? docker.version({ abortSignal }) : docker.version()));
+  versions.set(docker, version);
+  return version;
+}
+
 function client(options: Dockerode.DockerOptions & { readonly agent?: Agent }): Docker {
   return new Dockerode(options) as Docker;
 }

@@ -1,7 +1,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import { homedir, userInfo } from 'node:os';
 import { join } from 'node:path';
-import { type Docker, dockerAt, spelledOut } from './client.ts';
+import { type Docker, dockerAt, spelledOut, versionOf } from './client.ts';
 import { NoEngineError, SshError } from './errors.ts';
 import { chosenContext, type DockerVariables, readContext } from './settings.ts';
 import { LOGIN_TIMEOUT_MS } from './ssh/session.ts';
@@ -134,7 +134,7 @@ async function connect(variables: DockerVariables): Promise<FoundEngine | Proble
   const abortSignal = AbortSignal.timeout(timeoutMs);
   try {
     const docker = dockerAt(variables);
-    const { Version, Components = [] } = await docker.version({ abortSignal });
+    const { Version, Components = [] } = await versionOf(docker, abortSignal);
     const podman = Components.find(({ Name }) => Name === 'Podman Engine');
     const product = podman ? `Podman ${podman.Version}` : `Docker ${Version}`;
     return { docker, host, variables: { ...variables, DOCKER_HOST: host }, product };

@@ -1,4 +1,4 @@
-import type { Docker, ProgressEvent } from './client.ts';
+import { type Docker, type ProgressEvent, versionOf } from './client.ts';
 
 /**
  * Reads the stream of a pull, an import, a load or a build to its end. BuildKit's messages arrive as `stream` lines.
@@ -18,7 +18,7 @@ export async function progressError(
 
 /** BuildKit is part of Docker since 18.09 (API 1.39); Podman has neither it nor its sessions. */
 export async function hasBuildKit(docker: Docker): Promise<boolean> {
-  const { ApiVersion, Components = [] } = await docker.version();
+  const { ApiVersion, Components = [] } = await versionOf(docker);
   const [major = 0, minor = 0] = ApiVersion.split('.').map(Number);
   const isPodman = Components.some(({ Name }) => Name === 'Podman Engine');
   return !isPodman && (major > 1 || minor >= 39);

@@ -14,6 +14,7 @@ export {
   type Image,
   type Network,
   type ProgressEvent,
+  versionOf,
 } from './client.ts';
 export { findCredentials } from './credentials.ts';
 export { type NoEngineCode, NoEngineError, SshError, statusOf } from './errors.ts';

@@ -4,7 +4,7 @@
  * accepts no image ID. BuildKit does use a local image if its registry is unreachable.
  */
 import { randomBytes } from 'node:crypto';
-import type { Docker } from './client.ts';
+import { type Docker, versionOf } from './client.ts';
 
 /** No registry listens at this address, and only root could start one. */
 const REPOSITORY = '127.0.0.1:1/rollcall-finished';
@@ -27,11 +27,15 @@ export async function withLocalImages<T>(
   build: (names: readonly string[]) => Promise<T>,
 ): Promise<T> {
   if (images.length === 0) return await build([]);
-  const [info, { Arch }] = await Promise.all([docker.info(), docker.version()]);
+  const inspect = async (image: string) => ({ image, ...(await docker.getImage(image).inspect()) });
+  const [info, { Arch }, inspected] = await Promise.all([
+    docker.info(),
+    versionOf(docker),
+    Promise.all(images.map(inspect)),
+  ]);
   const now = Date.parse(info.SystemTime);
   const temporary: string[] = [];
-  const localName = async (image: string) => {
-    const { Id, Architecture } = await docker.getImage(image).inspect();
+  const localName = async ({ image, Id, Architecture }: (typeof inspected)[number]) => {
     if (!hasContainerdStore(info) && Architecture === Arch && !image.startsWith('sha256:')) return image;
     const tag = `${now}-${randomBytes(6).toString('hex')}`;
     await docker.getImage(Id).tag({ repo: REPOSITORY, tag });
@@ -40,7 +44,7 @@ export async function withLocalImages<T>(
   };
   try {
     const names: string[] = [];
-    for (const image of images) names.push(await localName(image));
+    for (const image of inspected) names.push(await localName(image));
     return await build(names);
   } finally {
     for (const name of temporary) await docker.getImage(name).remove({ noprune: true });

@@ -26,6 +26,7 @@ const AMPLE = Object.entries(AMPLE_TIME).flatMap(([name, value]) => ['--env', `$
 const run = promisify(execFile);
 
 let stage: Stage;
+let engineSocket: string;
 let server: SshServer;
 /** The ID of a running container that has logged one line. */
 let idle: string;
@@ -33,7 +34,8 @@ let idle: string;
 beforeAll(async () => {
   stage = await Stage.open('ssh');
   const { host } = await connectEngine({ workspace });
-  server = await SshServer.start(stage, new URL(host).pathname);
+  engineSocket = new URL(host).pathname;
+  server = await SshServer.start(stage, engineSocket);
   const container = await stage.run({
     image: 'rollcall/os',
     cmd: ['sh', '-c', 'echo started; sleep infinity'],
@@ -144,6 +146,37 @@ describe('the client', () => {
       expect(await Promise.all(Array.from({ length: 24 }, follow))).toEqual(Array(24).fill('started'));
     });
     expect(logins).toBe(3);
+  });
+
+  test('opens sessions ahead of demand, without another login', async () => {
+    const logins = await loginsDuring(async () => {
+      await connect().ping();
+      await until(
+        'spare sessions',
+        async () => Number(await server.shell('pgrep --count --full "^docker system"')) > 6,
+      );
+    });
+    expect(logins).toBe(1);
+  });
+
+  test('responds while more requests are stuck than a connection has sessions', async () => {
+    const docker = connect();
+    const stop = new AbortController();
+    const stuck = Promise.allSettled(
+      Array.from({ length: 9 }, () => docker.getContainer(idle).wait({ abortSignal: stop.signal })),
+    );
+    expect(String(await docker.ping())).toBe('OK');
+    stop.abort();
+    expect(await stuck).toMatchObject(Array(9).fill({ reason: { name: 'AbortError' } }));
+  });
+
+  test('works with a server that allows one session per connection', async () => {
+    const strict = await SshServer.start(stage, engineSocket, ['-o', 'MaxSessions=1']);
+    vi.stubEnv('PATH', [strict.bin, process.env['PATH']].join(delimiter));
+    const docker = connect();
+    for (let count = 0; count < 3; count++) expect(String(await docker.ping())).toBe('OK');
+    // The master, and the session that it had no place for.
+    expect(await strict.logins()).toBe(2);
   });
 
   test('transfers archives in both directions', async () => {

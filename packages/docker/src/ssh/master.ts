@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { SshTarget } from './command.ts';
@@ -7,6 +7,10 @@ import { SshSession } from './session.ts';
 /** sshd's MaxSessions defaults to 10, and the master uses one. Past a lower limit, ssh connects directly instead. */
 const MAX_SESSIONS = 8;
 
+const SOCKET_CHECK_MS = 10;
+/** ssh uses this only if the master rejects the session. */
+const NO_LOGIN = ['-o', 'ProxyCommand=false'];
+
 /** The directories of the control sockets that are in use. */
 const directories = new Set<string>();
 
@@ -14,15 +18,23 @@ const directories = new Set<string>();
 export class SshMaster {
   readonly #target: SshTarget;
   readonly #directory = createDirectory();
-  readonly #controlPath = ['-S', join(this.#directory, 'control')];
+  readonly #controlPath = join(this.#directory, 'control');
   /** Resolves after the login. */
   readonly #ready: Promise<void>;
+  /** Resolves when the engine has responded. */
+  readonly #connected: Promise<void>;
   #sessions = 0;
   #isClosed = false;
 
   constructor(target: SshTarget) {
     this.#target = target;
-    this.#ready = this.#connect();
+    // The control socket appears three round trips before the master's own session responds.
+    let check: NodeJS.Timeout | undefined;
+    const listening = new Promise<void>((resolve) => {
+      check = setInterval(() => existsSync(this.#controlPath) && resolve(), SOCKET_CHECK_MS).unref();
+    });
+    this.#connected = this.#connect();
+    this.#ready = Promise.race([listening, this.#connected]).finally(() => clearInterval(check));
   }
 
   get isAvailable(): boolean {
@@ -30,26 +42,29 @@ export class SshMaster {
   }
 
   /** @throws SshError */
-  async openSession(): Promise<SshSession> {
+  async openSession({ mayLogIn = true } = {}): Promise<SshSession> {
     const release = () => this.#sessions--;
     this.#sessions++;
     try {
       await this.#ready;
-      const session = await SshSession.open(this.#target, ['-o', 'ControlMaster=no', ...this.#controlPath]);
+      const options = ['-o', 'ControlMaster=no', '-S', this.#controlPath, ...(mayLogIn ? [] : NO_LOGIN)];
+      const session = await SshSession.open(this.#target, options);
       return session.once('close', release);
     } catch (error) {
       release();
+      // A master that fails takes its sessions with it, and only its own error has the reason.
+      await this.#connected;
       throw error;
     }
   }
 
   /** The master runs an idle session instead of `ssh -N`, so that it exits even if this process is killed. */
   async #connect(): Promise<void> {
-    const options = ['-o', 'ControlMaster=yes', '-o', 'ControlPersist=no', ...this.#controlPath];
+    const options = ['-o', 'ControlMaster=yes', '-o', 'ControlPersist=no', '-S', this.#controlPath];
     try {
       const session = await SshSession.open(this.#target, options);
       session.once('close', () => this.#close());
-      session.unref().resume();
+      session.resume();
     } catch (error) {
       this.#close();
       throw error;

@@ -25,13 +25,13 @@ export class SshSession extends Duplex {
   #isOpen = false;
 
   /**
-   * Resolves when the engine has responded through the session.
+   * Resolves when the engine has responded through the session. It does not keep the process alive until `ref` is called.
    *
    * @param options additional arguments for ssh
    * @throws SshError
    */
   static async open(target: SshTarget, options: readonly string[]): Promise<SshSession> {
-    const session = new SshSession(target, options);
+    const session = new SshSession(target, options).unref();
     await session.#ping();
     session.#isOpen = true;
     return session;
@@ -59,8 +59,10 @@ export class SshSession extends Duplex {
     });
     child.once('exit', () => setTimeout(() => child.stderr.destroy(), STDERR_TIMEOUT_MS).unref());
     child.once('close', (code, signal) => {
-      if (code === 0) this.push(null);
-      else this.#fail(`ssh exited with ${signal ?? `code ${code}`}`);
+      if (code !== 0) return this.#fail(`ssh exited with ${signal ?? `code ${code}`}`);
+      this.push(null);
+      // Without a read, an unused session would not close.
+      this.read(0);
     });
   }
 

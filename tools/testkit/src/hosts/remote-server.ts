@@ -58,6 +58,11 @@ export class RemoteServer {
     return await this.#engine.run('sh', '-c', script);
   }
 
+  /** Imports an archive of images, as `docker load` does. */
+  async load(archive: NodeJS.ReadableStream): Promise<void> {
+    await this.#engine.load(archive);
+  }
+
   /** Cuts the power and boots again, which needs a `dataDirectory`. Docker responds once it has started its containers. */
   async reboot(): Promise<void> {
     const { container } = this.#engine;

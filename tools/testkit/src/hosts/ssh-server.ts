@@ -53,10 +53,14 @@ export class SshServer {
   readonly #container: TestContainer;
 
   /** Starts one whose `docker` uses the engine of the tests. */
-  static async start(stage: Stage, engineSocket: string): Promise<SshServer> {
+  static async start(
+    stage: Stage,
+    engineSocket: string,
+    sshdOptions: readonly string[] = [],
+  ): Promise<SshServer> {
     const container = await stage.run({
       image: await hostImage(stage),
-      cmd: SSHD,
+      cmd: [...SSHD, ...sshdOptions],
       ports: [22],
       binds: [`${engineSocket}:/run/docker.sock`],
     });
