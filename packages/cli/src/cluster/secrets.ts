@@ -57,8 +57,11 @@ export async function versionSecrets(
 ): Promise<GivenSecrets> {
   const versions: Record<string, string> = {};
   const texts = new Map<string, Buffer>();
-  for (const [name, text] of contents) {
-    const version = (await versionOf(name, text, containers, engine)) ?? randomBytes(8).toString('hex');
+  const known = await Promise.all(
+    [...contents].map(([name, text]) => versionOf(name, text, containers, engine)),
+  );
+  for (const [index, [name, text]] of [...contents].entries()) {
+    const version = known[index] ?? randomBytes(8).toString('hex');
     versions[name] = version;
     texts.set(version, text);
   }

@@ -1,6 +1,6 @@
 import { clientAddressWarnings } from '../cluster/client-addresses.ts';
 import { absentClusterAdvice } from '../cluster/lookup.ts';
-import { warnIfUpgradeDue } from '../images/running-builds.ts';
+import { upgradeWarnings } from '../images/running-builds.ts';
 import { joinText } from '../model/message.ts';
 import { overviewText } from '../output/overview-text.ts';
 import { createPaint } from '../output/text.ts';
@@ -30,7 +30,11 @@ export const ps = defineCommand({
     const { stdout, stderr, progress } = host;
     const orchestrator = await openCluster(values, host);
     const found = await orchestrator.read();
-    const overview = await orchestrator.status(found);
+    const [overview, ...warnings] = await Promise.all([
+      orchestrator.status(found),
+      clientAddressWarnings(found),
+      upgradeWarnings(found, host),
+    ]);
     if (asJson) host.printJson(overview);
     else if (overview.nodes.length > 0)
       host.print(overviewText(overview, new Date(), createPaint(stdout), found.engine.host));
@@ -40,7 +44,6 @@ export const ps = defineCommand({
           joinText([`there is no cluster "${found.name}"`, ...absentClusterAdvice(found), ''], '\n'),
         ),
       );
-    for (const warning of await clientAddressWarnings(found)) progress.warn(warning);
-    await warnIfUpgradeDue(found, host);
+    for (const warning of warnings.flat()) progress.warn(warning);
   },
 });

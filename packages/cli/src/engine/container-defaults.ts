@@ -24,9 +24,11 @@ export async function readContainerDefaults(
   image: string,
   isReadOnly: boolean,
 ): Promise<ContainerDefaults> {
-  const { Config } = await docker.getImage(image).inspect();
   return await withUnstartedContainer(docker, { Image: image }, async (probe) => {
-    const { HostConfig } = await probe.inspect();
+    const [{ Config }, { HostConfig }] = await Promise.all([
+      docker.getImage(image).inspect(),
+      probe.inspect(),
+    ]);
     const log = HostConfig.LogConfig ?? { Type: '' };
     return {
       image: Config,

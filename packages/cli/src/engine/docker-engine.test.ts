@@ -1,9 +1,11 @@
+import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { dockerAt } from '@rollcall/docker';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { DockerEngine } from './docker-engine.ts';
 
 /** These are the responses of Podman 4.3.1, reduced to the fields that are read. */
@@ -58,5 +60,47 @@ describe('an engine that is Podman', () => {
     expect(app).toMatchObject({ name: 'app', state: 'exited', networks: [], labels: {} });
     expect(await engine.networkMode('f381a2')).toBe('host');
     expect(await engine.exec('f381a2', ['cat', '/x'])).toBeUndefined();
+  });
+});
+
+describe('requests that the engine saves', () => {
+  /** @param respond returns a body, or undefined for a 404 */
+  async function engineWith(respond: (url: URL) => unknown) {
+    const requests: string[] = [];
+    const server = createServer(({ method, url = '' }, response) => {
+      const parsed = new URL(url, 'http://engine');
+      const body = respond(parsed);
+      requests.push(`${method} ${parsed.pathname}`);
+      response.writeHead(body ? 200 : 404).end(JSON.stringify(body ?? { message: 'absent' }));
+    });
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    onTestFinished(() => void server.close());
+    const host = `tcp://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    return { engine: new DockerEngine(dockerAt({ DOCKER_HOST: host }), host), requests };
+  }
+
+  it('remembers the configuration of an image ID, but neither a name nor that the image exists', async () => {
+    let image: object | undefined = { Id: 'sha256:1', Config: { Env: ['V=1'] } };
+    const { engine, requests } = await engineWith(() => image);
+    await engine.imageVariables('app');
+    expect(await engine.imageVariables('sha256:1')).toEqual({ V: '1' });
+    expect(requests).toHaveLength(1);
+    image = { Id: 'sha256:2', Config: { Env: ['V=2'] } };
+    expect(await engine.imageVariables('app')).toEqual({ V: '2' });
+    image = undefined;
+    expect(await engine.imageId('sha256:1')).toBeUndefined();
+  });
+
+  it.each([
+    ['rollcall/haproxy', 2],
+    ['sha256:other', 4],
+  ])('takes and releases a lock from %s in %i requests', async (Id, count) => {
+    const { engine, requests } = await engineWith(({ pathname, searchParams }) => {
+      if (pathname === '/images/json') return [{ Id }];
+      return searchParams.get('Image') === Id ? { Id: 'lock' } : undefined;
+    });
+    await engine.remove(String(await engine.reserve('name', {})));
+    expect(requests).toHaveLength(count);
+    expect(requests.at(-1)).toBe('DELETE /containers/lock');
   });
 });

@@ -44,10 +44,12 @@ import { updateRestartPolicy } from './restart-policy.ts';
 /** A Docker engine, or one with a compatible API. */
 export class DockerEngine extends DockerImageStore implements Engine {
   readonly variables: DockerVariables;
-  readonly volumes = new DockerVolumeStore(this.docker, this.host, () => this.anyImage());
+  readonly volumes = new DockerVolumeStore(this.docker, this.host, (create) => this.withAnyImage(create));
   readonly processes = new DockerProcesses(this.docker, this.host);
   /** Cached by image ID and by whether the root filesystem is read-only. */
   readonly #defaults = new Map<string, Promise<ContainerDefaults>>();
+  /** The IDs that `reserve` has returned. These containers never run, so their volumes hold no data. */
+  readonly #reserved = new Set<string>();
 
   constructor(docker: Docker, host: string, variables: DockerVariables = { DOCKER_HOST: host }) {
     super(docker, host);
@@ -160,9 +162,12 @@ export class DockerEngine extends DockerImageStore implements Engine {
 
   async reserve(name: string, labels: Readonly<Record<string, string>>): Promise<string | undefined> {
     // The engine requires a command, although this container is never started.
-    const options = { name, Image: await this.anyImage(), Labels: { ...labels }, Cmd: ['/absent'] };
-    const created = this.docker.createContainer(options);
-    return (await this.ask(`create the container ${name}`, created, [409]))?.id;
+    const options = { name, Labels: { ...labels }, Cmd: ['/absent'] };
+    const create = (Image: string) =>
+      this.ask(`create the container ${name}`, this.docker.createContainer({ ...options, Image }), [409]);
+    const id = (await this.withAnyImage(create))?.id;
+    if (id !== undefined) this.#reserved.add(id);
+    return id;
   }
 
   async create(cluster: string, container: DesiredContainer): Promise<string> {
@@ -245,6 +250,10 @@ export class DockerEngine extends DockerImageStore implements Engine {
 
   async remove(id: string): Promise<void> {
     const container = this.docker.getContainer(id);
+    if (this.#reserved.has(id)) {
+      await this.ask('remove a container', container.remove({ force: true, v: true }), [404, 409]);
+      return;
+    }
     const found = await this.ask('inspect a container', container.inspect(), [404]);
     if (!found) return;
     // 409: it is already being removed.

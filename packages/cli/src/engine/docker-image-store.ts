@@ -6,6 +6,7 @@ import {
   pullImage,
   pushImage,
   statusOf,
+  versionOf,
 } from '@rollcall/docker';
 import type { DesiredContainer, Environment } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
@@ -40,6 +41,8 @@ export class DockerImageStore implements ImageStore {
   readonly docker: Docker;
   /** The IDs of substitutes for deleted images, keyed by kept name. Concurrent creations share one recovery. */
   readonly #substitutes = new Map<string, Promise<string>>();
+  /** Keyed by image ID, which is a digest of the configuration. An entry does not prove that the image still exists. */
+  readonly #configs = new Map<string, InspectedImage['Config']>();
 
   constructor(docker: Docker, host: string) {
     this.docker = docker;
@@ -51,11 +54,11 @@ export class DockerImageStore implements ImageStore {
   }
 
   async imageVariables(name: string): Promise<Environment> {
-    return variablesOf((await this.#image(name))?.Config ?? {});
+    return variablesOf((await this.#config(name)) ?? {});
   }
 
   async imageVolumes(name: string): Promise<string[]> {
-    return Object.keys((await this.#image(name))?.Config.Volumes ?? {}).map(mountPath);
+    return Object.keys((await this.#config(name))?.Volumes ?? {}).map(mountPath);
   }
 
   async hasRuntime(image: string): Promise<boolean> {
@@ -88,7 +91,7 @@ export class DockerImageStore implements ImageStore {
   }
 
   async architecture(): Promise<string> {
-    return (await this.ask('report its version', this.docker.version())).Arch;
+    return (await this.ask('report its version', versionOf(this.docker))).Arch;
   }
 
   async shellArchitecture(image: string): Promise<string | undefined> {
@@ -190,7 +193,7 @@ export class DockerImageStore implements ImageStore {
   protected async referenceFor(cluster: string, container: DesiredContainer): Promise<string> {
     const { imageId, spec } = container;
     const kept = keptName(cluster, imageId);
-    const image = await this.#image(imageId);
+    const [image, named] = await Promise.all([this.#image(imageId), this.imageId(spec.image)]);
     if (!image) {
       const substitute = this.#substitutes.get(kept) ?? this.#substitute(cluster, container);
       this.#substitutes.set(kept, substitute);
@@ -199,7 +202,7 @@ export class DockerImageStore implements ImageStore {
     // Skip untagged images: a rebuild cannot move their tag, and removing the kept tag would delete them.
     if (image.RepoTags?.length && !image.RepoTags.includes(kept)) await this.tagImage(imageId, kept);
     // Prefer the name, because `docker ps` shows the reference that the container was created from.
-    return (await this.imageId(spec.image)) === imageId ? spec.image : imageId;
+    return named === imageId ? spec.image : imageId;
   }
 
   /** @returns the ID of an image that is kept in place of a deleted one */
@@ -228,11 +231,18 @@ export class DockerImageStore implements ImageStore {
     });
   }
 
-  /** An image for a container that is never started. */
-  protected async anyImage(): Promise<string> {
-    // Try the usual name first, because listing is slow on an engine with many images.
-    const usual = await this.imageId('rollcall/haproxy');
-    if (usual !== undefined) return usual;
+  /** Provides an image for a container that is never started. `create` runs again if it fails with a 404. */
+  protected async withAnyImage<T>(create: (image: string) => Promise<T>): Promise<T> {
+    try {
+      // Try the usual name first, because listing is slow on an engine with many images.
+      return await create('rollcall/haproxy');
+    } catch (error) {
+      if (statusOf((error as Error).cause) !== 404) throw error;
+      return await create(await this.#anyImage());
+    }
+  }
+
+  async #anyImage(): Promise<string> {
     const images = await this.ask('list its images', this.docker.listImages());
     // The balancer's image is in use anyway, so this container does not block its removal.
     const isBalancer = (tag: string) => /(^|\/)rollcall\/haproxy:/.test(tag);
@@ -261,7 +271,14 @@ export class DockerImageStore implements ImageStore {
     const inspected = callApi<InspectedImage>(this.docker, 'GET', `/images/${name}/json`, {
       manifests: true,
     });
-    return await this.ask(`inspect the image ${name}`, inspected, [404]);
+    const found = await this.ask(`inspect the image ${name}`, inspected, [404]);
+    if (found) this.#configs.set(found.Id, found.Config);
+    return found;
+  }
+
+  /** A name is always looked up, because it may have moved. */
+  async #config(image: string): Promise<InspectedImage['Config'] | undefined> {
+    return this.#configs.get(image) ?? (await this.#image(image))?.Config;
   }
 
   async #container(id: string): Promise<InspectedContainer | undefined> {

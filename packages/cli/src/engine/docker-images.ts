@@ -19,8 +19,8 @@ const FAST_EXPORT = {
   outputs: JSON.stringify([{ Type: 'moby', Attrs: { compression: 'gzip', 'compression-level': '1' } }]),
 };
 
-/** Over SSH, each concurrent request is a process on both machines. */
-const CONCURRENT_INSPECTIONS = 3;
+/** Over SSH, this many sessions are open anyway. */
+const CONCURRENT_INSPECTIONS = 6;
 
 /**
  * Builds an image from a recipe.

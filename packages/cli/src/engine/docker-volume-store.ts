@@ -10,15 +10,17 @@ const VOLUME_LABEL = 'rollcall.volume';
 /** A temporary container that is older than this was left by an interrupted command. */
 const LEFTOVER_SECONDS = 60;
 
+type WithImage = <T>(create: (image: string) => Promise<T>) => Promise<T>;
+
 export class DockerVolumeStore implements VolumeStore {
   readonly #docker: Docker;
   readonly #host: string;
-  readonly #anyImage: () => Promise<string>;
+  readonly #withAnyImage: WithImage;
 
-  constructor(docker: Docker, host: string, anyImage: () => Promise<string>) {
+  constructor(docker: Docker, host: string, withAnyImage: WithImage) {
     this.#docker = docker;
     this.#host = host;
-    this.#anyImage = anyImage;
+    this.#withAnyImage = withAnyImage;
   }
 
   async exists(name: string): Promise<boolean> {
@@ -64,12 +66,13 @@ export class DockerVolumeStore implements VolumeStore {
 
   async #mounted<T>(name: string, use: (container: Container) => Promise<T>): Promise<T> {
     const options = {
-      Image: await this.#anyImage(),
       Labels: { [VOLUME_LABEL]: name },
       HostConfig: { Binds: [`${name}:${MOUNT_POINT}`] },
     };
-    return await this.#attempt(`access the volume ${name}`, () =>
-      withUnstartedContainer(this.#docker, options, use),
+    return await this.#withAnyImage((Image) =>
+      this.#attempt(`access the volume ${name}`, () =>
+        withUnstartedContainer(this.#docker, { ...options, Image }, use),
+      ),
     );
   }
 

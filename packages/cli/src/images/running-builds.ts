@@ -6,7 +6,7 @@ import type { Engine } from '../engine/engine.ts';
 import { type Build, buildText, isCurrent, isNewer } from '../model/build.ts';
 import { displayName, type FoundContainer, isLive } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
-import { msg, suggest } from '../model/message.ts';
+import { msg, suggest, type Text } from '../model/message.ts';
 import type { ImageHost } from './obtain.ts';
 import { buildOf, ownName } from './own-images.ts';
 import { wantedBuild } from './wanted-build.ts';
@@ -40,12 +40,15 @@ export async function otherBuilds(
   const live = containers.filter(isLive);
   const reading = [...new Set(live.map(({ imageId }) => imageId))].map(async (id): Promise<OtherBuild[]> => {
     const nodes = live.filter(({ imageId }) => imageId === id);
-    const build = await readStamp(nodes, engine);
+    const [build, mayBeForeign] = await Promise.all([
+      readStamp(nodes, engine),
+      mayHaveForeignRuntime(engine, id),
+    ]);
     if (!build) return [{ nodes, build, isNewer: false }];
     const name = ownName(build.image) ?? '';
     const wanted = await wantedBuild(name, host);
     // The files of a runtime from Docker Hub prove nothing.
-    if (isCurrent(build, wanted) && !(await mayHaveForeignRuntime(engine, id))) return [];
+    if (isCurrent(build, wanted) && !mayBeForeign) return [];
     // Only labels have the commit's date, because a new commit alone must not change an image's files.
     const images = await Promise.all(
       [id, `rollcall/${name}:latest`].map((each) => engine.finishedImage(each)),
@@ -77,23 +80,27 @@ export function otherBuildsText(builds: readonly Pick<OtherBuild, 'nodes' | 'bui
 
 /** Warns if the cluster or the CLI needs an upgrade. A check that fails does not fail the command. */
 export async function warnIfUpgradeDue(cluster: Cluster, host: ImageHost): Promise<void> {
+  for (const warning of await upgradeWarnings(cluster, host)) host.progress.warn(warning);
+}
+
+/** What `warnIfUpgradeDue` prints, for a command that reads it alongside other things. */
+export async function upgradeWarnings(cluster: Cluster, host: ImageHost): Promise<Text[]> {
   let others: OtherBuild[];
   try {
     others = (await otherBuilds(await withUnmanagedNodes(cluster), host)).filter(({ build }) => build);
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
-    return host.progress.warn(`cannot check whether an upgrade is due: ${error.message}`);
+    return [`cannot check whether an upgrade is due: ${error.message}`];
   }
   const newer = others.filter((each) => each.isNewer);
-  if (newer.length > 0) {
-    host.progress.warn(`this CLI is older than ${otherBuildsText(newer)}. Install the newer Rollcall.`);
-  } else if (others.length > 0) {
-    const advice =
-      cluster.containers.length > 0
-        ? msg`Run ${suggest('upgrade')}.`
-        : 'Rebuild their images, and recreate them.';
-    host.progress.warn(
-      msg`an upgrade is due for ${otherBuildsText(others)}, whose Rollcall sources differ from this CLI's. ${advice}`,
-    );
-  }
+  if (newer.length > 0)
+    return [`this CLI is older than ${otherBuildsText(newer)}. Install the newer Rollcall.`];
+  if (others.length === 0) return [];
+  const advice =
+    cluster.containers.length > 0
+      ? msg`Run ${suggest('upgrade')}.`
+      : 'Rebuild their images, and recreate them.';
+  return [
+    msg`an upgrade is due for ${otherBuildsText(others)}, whose Rollcall sources differ from this CLI's. ${advice}`,
+  ];
 }

@@ -6,7 +6,7 @@ import { buildOverview, containerLine, type Overview, sharedNodeNames } from './
 import { describeProblem } from './problem.ts';
 import { secondWriterProblems } from './second-writer.ts';
 import { isHalfReplaced, unfinishedProblems } from './unfinished.ts';
-import { untroubledNodes } from './untroubled.ts';
+import { isUntroubled } from './untroubled.ts';
 
 export async function readOverview(cluster: Cluster): Promise<Overview> {
   const [nodes, plain] = await Promise.all([
@@ -32,12 +32,13 @@ async function readNodes(cluster: Cluster): Promise<Overview> {
   const { name, engine, containers } = cluster;
   // Only the instance ID in a status shows which of several containers with one node name a balancer uses.
   const shared = sharedNodeNames(containers);
-  const untroubled = await untroubledNodes(
-    engine,
-    containers.filter(({ node }) => !shared.has(node)),
-  );
-  const others = containers.filter(({ id }) => !untroubled.has(id));
-  const observed = await Promise.all(others.map((each) => observe(cluster, each)));
+  const untroubled = new Set<string>();
+  const reading = containers.map(async (each) => {
+    if (shared.has(each.node) || !(await isUntroubled(engine, each))) return [await observe(cluster, each)];
+    untroubled.add(each.id);
+    return [];
+  });
+  const observed = (await Promise.all(reading)).flat();
   const live = observed.filter(({ container }) => isLive(container));
   return buildOverview(name, {
     containers,

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { foundBalancer, foundContainer } from '../../model/test-containers.ts';
-import { untroubledNodes } from './untroubled.ts';
+import { isUntroubled } from './untroubled.ts';
 
-it('names only running nodes whose file has content', async () => {
+it('accepts only running nodes whose file has content', async () => {
   const fileSize = async (id: string) => {
     if (id === 'id-forbidden') throw new Error('403');
     if (id === 'id-missing') return undefined;
@@ -13,5 +13,6 @@ it('names only running nodes whose file has content', async () => {
     ...(['paused', 'restarting', 'exited'] as const).map((state) => foundContainer(state, { state })),
     foundBalancer('ha'),
   ];
-  expect(await untroubledNodes({ fileSize }, containers)).toEqual(new Set(['id-s1']));
+  for (const each of containers)
+    expect(await isUntroubled({ fileSize }, each), each.node).toBe(each.node === 's1');
 });

@@ -17,12 +17,12 @@ export async function cleanUpImages(engine: Engine, cluster: string, progress: P
   };
   try {
     const [images, containers] = await Promise.all([engine.images(), engine.containers()]);
-    const wrapped = new Set<string>();
-    for (const { id, names, labels } of images) {
-      const isCandidate =
-        names.length === 0 || names.some((name) => parseKeptName(name)?.cluster === cluster);
-      if (isCandidate && (await isWrapped(engine, id, labels))) wrapped.add(id);
-    }
+    const checks = images
+      .filter(
+        ({ names }) => names.length === 0 || names.some((name) => parseKeptName(name)?.cluster === cluster),
+      )
+      .map(async ({ id, labels }) => ((await isWrapped(engine, id, labels)) ? [id] : []));
+    const wrapped = new Set((await Promise.all(checks)).flat());
     const { keep, remove } = planRetention(cluster, images, wrapped, containers);
     for (const id of keep) await engine.tagImage(id, keptName(cluster, id)).catch(warn);
     // Remove them sequentially, because the engine fails on layers that a concurrent removal is deleting.

@@ -64,9 +64,9 @@ async function sendMissing(
   const repository = `rollcall-partial/${shortHash(title)}`;
   let loaded = '';
   for (const part of parts) loaded = await sendPart(image, part, repository, upload, to);
-  await to.tagImage(loaded, name);
+  const [listed] = await Promise.all([to.images(), to.tagImage(loaded, name)]);
   // This includes what interrupted transfers of earlier versions have left.
-  for (const partial of (await to.images()).flatMap(({ names }) => names)) {
+  for (const partial of listed.flatMap(({ names }) => names)) {
     if (shortName(partial).startsWith(`${repository}:`)) await to.removeUnusedImage(partial);
   }
   upload.finish(layers.length);

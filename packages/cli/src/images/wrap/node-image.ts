@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { RUNTIME_IMAGE } from '../../engine/docker-images.ts';
 import type { Engine } from '../../engine/engine.ts';
-import type { ImageContent } from '../../engine/image-store.ts';
+import type { ImageContent, ListedImage } from '../../engine/image-store.ts';
 import { isWrapped, MADE_FROM, parseWrapLabel, type WrapLabel, wrapLabels } from '../../engine/wrap-label.ts';
 import { type AppPort, createRecipe } from '../../engine/wrap-recipe.ts';
 import type { Environment, Spec } from '../../model/container.ts';
@@ -92,9 +92,15 @@ export async function wrap(engine: Engine, name: string, options: WrapOptions): 
 }
 
 async function wrapNow(engine: Engine, name: string, options: WrapOptions): Promise<Wrapped> {
-  await requireImage(engine, name, options.host);
+  // `nodeImage` has just done this.
+  if (!options.isAutomatic) await requireImage(engine, name, options.host);
   const runtimeId = await requireImage(engine, RUNTIME_IMAGE, options.host);
-  const image = await engine.finishedImage(name);
+  const [image, content, runtime, listed] = await Promise.all([
+    engine.finishedImage(name),
+    requireContent(engine, name),
+    requireContent(engine, RUNTIME_IMAGE),
+    engine.images(),
+  ]);
   if (!image)
     throw new CliError('IMAGE_ABSENT', `the image "${name}" was removed while this command was running`);
   if (commandOf(image.config).length === 0) {
@@ -103,10 +109,6 @@ async function wrapNow(engine: Engine, name: string, options: WrapOptions): Prom
     });
   }
   const recipe = createRecipe(image, RUNTIME_IMAGE, resolvePort(image, name, options));
-  const [content, runtime] = await Promise.all([
-    requireContent(engine, name),
-    requireContent(engine, RUNTIME_IMAGE),
-  ]);
   const warning = architectureWarning(name, content, runtime, await engine.architecture());
   if (warning !== undefined) options.host.progress.warn(warning);
   const inputs = createHash('sha256')
@@ -114,7 +116,7 @@ async function wrapNow(engine: Engine, name: string, options: WrapOptions): Prom
     .digest('hex');
   const { tag, isAutomatic } = await chooseTag(engine, name, content, options);
   const label = { finishedId: image.id, runtimeId, dockerfile: recipe.dockerfile, tag, inputs, isAutomatic };
-  const existing = await findWrapped(engine, label);
+  const existing = await findWrapped(engine, listed, label);
   if (existing !== undefined) {
     if ((await engine.imageId(tag)) !== existing) await engine.tagImage(existing, tag);
     return { id: existing, tag, isReused: true };
@@ -134,8 +136,12 @@ async function requireContent(engine: Engine, name: string): Promise<ImageConten
 }
 
 /** The ID of an image with the same inputs. Its tag may have moved to one that was wrapped with another port. */
-async function findWrapped(engine: Engine, wanted: WrapLabel): Promise<string | undefined> {
-  for (const { id, labels } of await engine.images()) {
+async function findWrapped(
+  engine: Engine,
+  images: readonly ListedImage[],
+  wanted: WrapLabel,
+): Promise<string | undefined> {
+  for (const { id, labels } of images) {
     const { inputs, tag, isAutomatic, hasLocalRuntime } = parseWrapLabel(labels) ?? {};
     const isSame = inputs === wanted.inputs && tag === wanted.tag && isAutomatic === wanted.isAutomatic;
     if (isSame && hasLocalRuntime && (await isWrapped(engine, id, labels))) return id;
