@@ -1,8 +1,15 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { dirname } from 'node:path';
 import { createInterface } from 'node:readline';
 import { type Container, execIn } from '@rollcall/docker';
-import { outerEnvironment, type Stage, type TestContainer, threeFreePorts } from '@rollcall/testkit';
+import {
+  dockerTool,
+  outerEnvironment,
+  type Stage,
+  type TestContainer,
+  threeFreePorts,
+} from '@rollcall/testkit';
 import type { Release } from './release.ts';
 
 /** This timeout allows for a busy machine. */
@@ -11,25 +18,31 @@ const READY_LIMIT_SECONDS = '600';
 /** A cluster that is managed by the CLIs of several releases. */
 export class UpgradedCluster {
   readonly name: string;
+  /** The working directory of the commands. */
+  readonly directory: string;
+  /** These avoid conflicts with other clusters. */
+  readonly ports: { readonly http: string; readonly stats: string };
   readonly #stage: Stage;
-  readonly #host: string;
-  readonly #ports: readonly [string, string, string];
+  readonly #env: NodeJS.ProcessEnv;
 
   static async open(stage: Stage, host: string): Promise<UpgradedCluster> {
-    return new UpgradedCluster(stage, host, await threeFreePorts());
+    const DOCKER_CONFIG = dirname(dirname(await dockerTool('docker-compose')));
+    const env = { ...outerEnvironment(), DOCKER_HOST: host, DOCKER_CONFIG };
+    const [http, , stats] = await threeFreePorts();
+    return new UpgradedCluster(stage, await stage.directory(), env, { http, stats });
   }
 
-  private constructor(stage: Stage, host: string, ports: readonly [string, string, string]) {
+  private constructor(
+    stage: Stage,
+    directory: string,
+    env: NodeJS.ProcessEnv,
+    ports: UpgradedCluster['ports'],
+  ) {
     this.name = stage.id;
+    this.directory = directory;
+    this.ports = ports;
     this.#stage = stage;
-    this.#host = host;
-    this.#ports = ports;
-  }
-
-  /** The `up` options that avoid port conflicts with other clusters. */
-  get portOptions(): string[] {
-    const [http, , stats] = this.#ports;
-    return ['--http', http, '--stats', stats];
+    this.#env = env;
   }
 
   /** Runs a release's CLI against this cluster. @throws Error with the output if the command fails */
@@ -38,8 +51,9 @@ export class UpgradedCluster {
     words: readonly string[],
     onLine: (line: string) => void = () => {},
   ): Promise<string> {
-    const child = spawn(process.execPath, [program, ...words, '--cluster', this.name], {
-      env: { ...outerEnvironment(), DOCKER_HOST: this.#host },
+    const child = spawn(process.execPath, [program, ...words.toSpliced(1, 0, '--cluster', this.name)], {
+      cwd: this.directory,
+      env: this.#env,
       stdio: ['ignore', 'pipe', 'pipe'],
     });
     const ended = once(child, 'close');
@@ -81,7 +95,8 @@ export class UpgradedCluster {
     const label = [`rollcall.cluster=${this.name}`, 'rollcall.role'];
     const nodes = await this.#stage.docker.listContainers({ filters: { label } });
     if (nodes.length === 0) throw new Error(`${this.name} has no running nodes`);
-    for (const { Id, Names } of nodes) {
+    for (const { Id, Names, Labels } of nodes) {
+      if (Labels['rollcall.role'] === 'plain') continue;
       const container = this.#stage.docker.getContainer(Id);
       const { stdout } = await execIn(container, ['cat', '/opt/rollcall/role/sources.json']);
       const { image, sources } = JSON.parse(stdout || '{}');

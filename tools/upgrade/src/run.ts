@@ -19,7 +19,7 @@ export interface RunOptions {
 }
 
 /** The idempotent kinds, which clients can retry on another balancer while one is being replaced. */
-const REPEATABLE = Object.fromEntries(
+export const REPEATABLE = Object.fromEntries(
   Object.entries(KINDS).flatMap(([kind, { repeatable, share }]) => (repeatable ? [[kind, share]] : [])),
 ) as Partial<Record<Kind, number>>;
 
@@ -34,40 +34,48 @@ CMD ["busybox", "httpd", "-f", "-p", "8000", "-h", "/srv"]
 /** Each balancer is replaced while the others keep serving. */
 const BALANCERS = 2;
 
-/**
- * Starts a cluster with one release, then upgrades its balancers, its nodes, a wrapped image and the only
- * sidecar of a service. Before and after the upgrade, a node of the other release serves in the cluster for a while.
- */
-export async function run(options: RunOptions): Promise<Account[]> {
+type Scenario = (cluster: UpgradedCluster, stage: Stage, options: RunOptions) => Promise<Account[]>;
+
+/** Runs a scenario on a new cluster, which starts with the images of the earlier release. */
+export async function run(options: RunOptions, scenario: Scenario = upScenario): Promise<Account[]> {
   const { engine, before, after, progress } = options;
   const stage = await Stage.open('upgrade');
   const cluster = await UpgradedCluster.open(stage, engine.host);
   try {
     await useImages(engine.docker, before);
-    await startCluster(cluster, stage, before);
-    const accounts = [
-      await together(cluster, after, options, 'a new node in the old cluster'),
-      ...(await upgrade(cluster, options)),
-      await together(cluster, before, options, 'an old node in the new cluster'),
-    ];
+    const accounts = await scenario(cluster, stage, options);
     progress(await cluster.run(after, ['ps']));
     return accounts;
   } finally {
     await useImages(engine.docker, after);
-    await cluster.run(after, ['down']);
+    await cluster.run(after, ['down', '--volumes', '--yes']);
     await stage.close();
   }
 }
 
+/**
+ * Starts a cluster with one release, then upgrades its balancers, its nodes, a wrapped image and the only
+ * sidecar of a service. Before and after the upgrade, a node of the other release serves in the cluster for a while.
+ */
+async function upScenario(cluster: UpgradedCluster, stage: Stage, options: RunOptions): Promise<Account[]> {
+  const { before, after } = options;
+  await startCluster(cluster, stage, before);
+  return [
+    await together(cluster, after, options, 'a new node in the old cluster'),
+    ...(await upgrade(cluster, options)),
+    await together(cluster, before, options, 'an old node in the new cluster'),
+  ];
+}
+
 async function startCluster(cluster: UpgradedCluster, stage: Stage, release: Release): Promise<void> {
-  const { portOptions, patience } = cluster;
+  const { ports, patience } = cluster;
   await cluster.run(release, [
     'up',
     '--balancers',
     `${BALANCERS}`,
     '--nodes',
     '3',
-    ...portOptions,
+    ...['--http', ports.http, '--stats', ports.stats],
     ...patience,
   ]);
   const app = `${stage.id}-app`;
