@@ -17,6 +17,8 @@ import type { BackendConfig } from './variables.ts';
 
 /** A refresh normally takes a few ms, but blocks while the Serf agent is down. */
 const REFRESH_TIMEOUT_MS = 2_000;
+/** A balancer that receives the drain query but never sees the state `draining` keeps the node out of rotation for 10 s. */
+const MIN_DRAIN_MS = 500;
 
 export function announcement(
   { service, port, weight, check, settings, protocol, release }: BackendConfig,
@@ -122,6 +124,7 @@ export class Backend implements RunningRole {
 
   async undrain(): Promise<void> {
     const drain = this.#drain;
+    if (drain && drain.ageMs < MIN_DRAIN_MS) await pause(MIN_DRAIN_MS - drain.ageMs);
     // Another service may have taken the routes, so their timestamps must come from the current members.
     await Promise.race([
       this.#context.cluster.refresh(),

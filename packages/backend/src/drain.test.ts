@@ -228,3 +228,34 @@ describe('a drain', () => {
     expect(warnings).toHaveLength(1);
   });
 });
+
+describe('a canceled drain', () => {
+  it.each(['idle', 'drain'])(
+    'returns without a warning although a balancer leaves `%s` unanswered',
+    async (silent) => {
+      const { ask } = balancers((question) => (question === silent ? 'silence' : 'yes'));
+      const { drain, warnings } = drainOf(['ha'], ask);
+      const cancel = new AbortController();
+      const done = drain.run({ ...budget(), canceled: cancel.signal });
+      cancel.abort();
+      await done;
+      expect(warnings).toEqual([]);
+    },
+  );
+
+  it('waits for the answer to a drain query that is under way, and sends no other', async () => {
+    const events: string[] = [];
+    const { drain } = drainOf(['ha'], async (question, nodes, { onAnswer }) => {
+      events.push(`${question} ${nodes}`);
+      await new Promise(setImmediate);
+      events.push('answer');
+      onAnswer('ha', { applied: true, inFlight: 1 });
+    });
+    const cancel = new AbortController();
+    const done = drain.run({ ...budget(), canceled: cancel.signal });
+    cancel.abort();
+    drain.follow(['ha', 'new']);
+    await done;
+    expect(events).toEqual(['drain ha', 'answer']);
+  });
+});

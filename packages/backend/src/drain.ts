@@ -57,6 +57,9 @@ const MAX_QUERY_TIMEOUT_MS = 8_000;
  */
 const REFRESH_TIMEOUT_MS = 2_000;
 
+/** How long a canceled drain waits for a balancer that has not answered its `drain` query. */
+const CANCEL_TIMEOUT_MS = 2_000;
+
 /** The delay between queries, so that a failing balancer is not flooded. */
 const RETRY_MS = 100;
 
@@ -81,19 +84,22 @@ export class Drain {
     this.#progress = balancers && waitFor([], balancers);
   }
 
-  /** Resolves once no request is in flight, or at the timeout, with a warning about the remaining requests. */
+  /**
+   * Resolves once no request is in flight, when the drain is canceled, or at the timeout, with a warning about the
+   * remaining requests.
+   */
   async run(budget: DrainBudget): Promise<void> {
     if (this.#progress) this.#logStart(this.#progress);
     else this.#log('waiting to discover the balancers');
     this.#budget = budget;
     const ended = new Promise((resolve) => this.#over.signal.addEventListener('abort', resolve));
     const step = () => this.#step();
-    budget.signal.addEventListener('abort', step);
+    for (const each of [budget.signal, budget.canceled])
+      each?.addEventListener('abort', step, { signal: this.#over.signal });
     this.#step();
     this.#parts.refresh().catch(() => undefined);
     await ended;
-    budget.signal.removeEventListener('abort', step);
-    this.#logEnd();
+    if (!budget.canceled?.aborted) this.#logEnd();
   }
 
   /** Call this with the full list of balancers whenever it changes. */
@@ -102,6 +108,11 @@ export class Drain {
     if (this.#progress) this.#logLeft(this.#progress, balancers);
     else this.#logStart(progress);
     this.#setProgress(progress);
+  }
+
+  /** The time since the drain began. */
+  get ageMs(): number {
+    return Math.round(steadyNow() - this.#startedAt);
   }
 
   get status(): DrainStatus {
@@ -127,6 +138,10 @@ export class Drain {
       this.#over.abort();
       return;
     }
+    if (this.#budget.canceled?.aborted) {
+      this.#endOnceAnswered();
+      return;
+    }
     if (!this.#progress) return;
     if (isDrained(this.#progress)) {
       void this.#endUnlessOneJoined();
@@ -136,6 +151,13 @@ export class Drain {
       const nodes = dueQuestions(this.#progress)[question];
       if (nodes.length > 0) void this.#ask(question, nodes, this.#budget.deadline);
     }
+  }
+
+  /** A `drain` query that a balancer receives after the node has returned would take it out of rotation again. */
+  #endOnceAnswered(): void {
+    const end = () => this.#over.abort();
+    if (this.#progress?.some((each) => each.asked === 'drain')) setTimeout(end, CANCEL_TIMEOUT_MS).unref();
+    else end();
   }
 
   async #endUnlessOneJoined(): Promise<void> {
@@ -196,7 +218,7 @@ export class Drain {
   }
 
   #logEnd(): void {
-    const ms = this.#ms;
+    const ms = this.ageMs;
     if (!this.#progress) {
       this.#parts.log.warn(
         { ms },
@@ -216,12 +238,7 @@ export class Drain {
   }
 
   #log(message: string, details: object = {}): void {
-    this.#parts.log.info({ ms: this.#ms, ...details }, message);
-  }
-
-  /** The time since the drain began. */
-  get #ms(): number {
-    return Math.round(steadyNow() - this.#startedAt);
+    this.#parts.log.info({ ms: this.ageMs, ...details }, message);
   }
 }
 

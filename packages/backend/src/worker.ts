@@ -1,6 +1,8 @@
+import { once } from 'node:events';
 import type { Context, DrainBudget, RunningRole } from '@rollcall/handler';
 import type { BackendState } from '@rollcall/membership';
 import type { ServiceStatus } from '@rollcall/supervision';
+import * as v from 'valibot';
 import { AppWatch } from './app-watch.ts';
 import { type CheckResult, PASSED, type Probe } from './check.ts';
 import { CrashLoopDetector } from './crash-loop.ts';
@@ -14,7 +16,11 @@ import type { BackendConfig } from './variables.ts';
 export interface WorkerStatus extends Omit<BackendStatus, 'port' | 'drain'> {
   /** Whether the app has exited in response to a drain. */
   readonly hasEnded: boolean;
+  /** Present if a drain was canceled during a job. The app has its stop signal, and starts again once it has exited. */
+  readonly restartsAfterJob?: true;
 }
+
+const restarting = v.object({ restartsAfterJob: v.literal(true) });
 
 /**
  * A node whose app serves no requests, such as a queue consumer. No balancer is involved: a drain lets the
@@ -30,6 +36,12 @@ export class Worker implements RunningRole {
   #hasChanged = true;
   #isDraining: boolean;
   #hasEnded = false;
+  readonly #closing = new AbortController();
+  /** Set from the stop signal until the app starts again, because many workers abort their job at a second signal. */
+  #exit: Promise<void> | undefined;
+  #restart: Promise<unknown> | undefined;
+  /** Aborts at the end of the grace period, which a stop after a drain does not extend. */
+  #grace: AbortSignal | undefined;
 
   /**
    * @param services the app's s6 services
@@ -53,21 +65,22 @@ export class Worker implements RunningRole {
       check: (readiness, signal) => this.#check(readiness, signal),
       onCheck: (readiness, before) => this.#checked(readiness, before),
     });
+    if (v.is(restarting, context.before?.roleStatus)) this.#exit = this.#finishJob();
   }
 
-  async drain({ signal }: DrainBudget): Promise<void> {
+  async drain({ signal, canceled }: DrainBudget): Promise<void> {
+    if (!this.#isDraining || !this.#grace) this.#grace = signal;
     this.#isDraining = true;
     this.#context.healthy();
-    await Promise.all(this.#services.map((name) => this.#context.services.finish(name, signal)));
-    this.#hasEnded = !signal.aborted;
+    this.#exit ??= this.#finishJob();
+    const over = canceled ? AbortSignal.any([this.#grace, canceled]) : this.#grace;
+    if (!over.aborted) await Promise.race([this.#exit, once(over, 'abort')]);
   }
 
   async undrain(): Promise<void> {
-    await Promise.all(this.#services.map((name) => this.#context.services.up(name)));
     this.#isDraining = false;
-    this.#hasEnded = false;
-    this.#crashes.reset();
-    this.refresh();
+    if (this.#hasEnded || !this.#exit) await this.#startAgain();
+    else this.#context.log.info('the app starts again after its current job');
   }
 
   servicesChanged(statuses: readonly ServiceStatus[] = []): void {
@@ -83,11 +96,44 @@ export class Worker implements RunningRole {
   status(): WorkerStatus {
     const { config } = this.#context;
     const { port: _, ...status } = backendStatus(config, [], this.#state, this.#app.readiness, undefined);
-    return { ...status, hasEnded: this.#hasEnded };
+    return {
+      ...status,
+      hasEnded: this.#hasEnded,
+      ...(this.#exit && !this.#isDraining && { restartsAfterJob: true }),
+    };
   }
 
   async close(): Promise<void> {
+    this.#closing.abort();
     await this.#app.close();
+  }
+
+  /** Sends the stop signal, and waits for the app to exit, even beyond the drain. Never rejects. */
+  async #finishJob(): Promise<void> {
+    const { services, log, statusChanged } = this.#context;
+    const { signal } = this.#closing;
+    try {
+      await Promise.allSettled([this.#restart]);
+      await Promise.all(this.#services.map((name) => services.finish(name, signal)));
+      if (signal.aborted) return;
+      this.#hasEnded = true;
+      if (!this.#isDraining) await this.#startAgain();
+    } catch (err) {
+      this.#exit = undefined;
+      log.error({ err }, 'cannot stop or restart the app');
+    }
+    statusChanged();
+  }
+
+  async #startAgain(): Promise<void> {
+    this.#exit = undefined;
+    this.#hasEnded = false;
+    this.#restart = Promise.all(this.#services.map((name) => this.#context.services.up(name)));
+    await this.#restart.finally(() => {
+      this.#restart = undefined;
+    });
+    this.#crashes.reset();
+    this.refresh();
   }
 
   get #state(): BackendState {
@@ -96,6 +142,8 @@ export class Worker implements RunningRole {
   }
 
   async #check({ ready: isReady }: Readiness, signal: AbortSignal): Promise<CheckResult> {
+    // An app that is finishing its last job may no longer pass its health check.
+    if (isReady && this.#exit && !this.#hasEnded && this.#grace?.aborted === false) return PASSED;
     const crash = this.#crashes.failure(Date.now());
     if (crash) return crash;
     // Reading an s6 service's status spawns a process, so skip it if nothing has changed.
@@ -106,7 +154,7 @@ export class Worker implements RunningRole {
   }
 
   #checked(readiness: Readiness, before: Readiness): void {
-    if (this.#isDraining) return;
+    if (this.#isDraining || this.#restart) return;
     const { log, healthy, statusChanged } = this.#context;
     if (readiness.ready !== before.ready || readiness.lastProblem !== before.lastProblem) {
       logCheck(log, readiness, before);

@@ -1,4 +1,4 @@
-import { EventEmitter } from 'node:events';
+import { EventEmitter, once } from 'node:events';
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -186,6 +186,26 @@ describe('the host of a role', () => {
     expect(await status()).toMatchObject({ phase: 'running' });
     await host.undrain();
     expect(undrains).toBe(1);
+  });
+
+  it('cancels a drain in progress, and never reports it as complete', async () => {
+    const undrain = vi.fn();
+    const { host, status, logged } = await hosted({
+      drain: async ({ signal, canceled = signal }) => void (await once(canceled, 'abort')),
+      undrain,
+    });
+    await Promise.all([host.drain(), host.undrain(), host.undrain()]);
+    expect(undrain).toHaveBeenCalledOnce();
+    expect(await status()).toMatchObject({ phase: 'running' });
+    expect(logged.map(({ msg }) => msg)).toEqual(['canceling the drain']);
+  });
+
+  it('stays drained if a drain follows the cancellation at once', async () => {
+    const undrain = vi.fn();
+    const { host, status } = await hosted({ undrain });
+    await Promise.all([host.drain(), host.undrain(), host.drain()]);
+    expect(undrain).not.toHaveBeenCalled();
+    expect(await status()).toMatchObject({ phase: 'drained' });
   });
 
   it('drains again when it stops, which cannot be undone', async () => {

@@ -58,6 +58,7 @@ export class Host {
   #problem: string | undefined;
   #services: readonly ServiceStatus[] = [];
   #draining: Promise<void> | undefined;
+  #cancel: AbortController | undefined;
   #stopping: Promise<void> | undefined;
 
   constructor(role: Role, parts: HostParts) {
@@ -108,15 +109,22 @@ export class Host {
 
   /** Drains the node within the drain timeout. Later calls wait for the same drain. */
   drain(): Promise<void> {
-    this.#draining ??= this.#drainOnce(steadyNow());
+    const previous = this.#draining;
+    if (previous && (this.#stopping || !this.#cancel?.signal.aborted)) return previous;
+    this.#cancel = new AbortController();
+    const { signal } = this.#cancel;
+    const run = () => this.#drainOnce(steadyNow(), signal);
+    this.#draining = previous ? previous.then(run) : run();
     return this.#draining;
   }
 
-  /** Waits for the drain to finish, then returns the node to rotation unless it is stopping. */
+  /** Cancels the drain, and returns the node to rotation unless it is stopping or is drained again in the meantime. */
   async undrain(): Promise<void> {
-    if (!this.#draining) return;
-    await this.#draining;
-    if (this.#stopping) return;
+    const draining = this.#draining;
+    if (!draining || this.#stopping) return;
+    this.#cancel?.abort();
+    await draining;
+    if (this.#stopping || this.#draining !== draining) return;
     this.#draining = undefined;
     this.#parts.log.info('canceling the drain');
     await this.#hook('undrain', () => this.#running?.undrain?.());
@@ -165,17 +173,18 @@ export class Host {
     await Promise.race([services.down(AGENT), cluster.left(signal)]).catch(() => undefined);
   }
 
-  async #drainOnce(requestedAt: number): Promise<void> {
+  async #drainOnce(requestedAt: number, canceled?: AbortSignal): Promise<void> {
     const { log, drainSeconds } = this.#parts;
     this.#setPhase('draining');
     const deadline = requestedAt + drainSeconds * 1000;
     const signal = AbortSignal.timeout(Math.max(0, Math.ceil(deadline - steadyNow())));
     const overrun = once(signal, 'abort').then(() => pause(OVERRUN_MS, 'over' as const, { ref: false }));
-    const drain = this.#hook('drain', () => this.#running?.drain?.({ signal, deadline }));
+    const drain = this.#hook('drain', () => this.#running?.drain?.({ signal, deadline, canceled }));
     const ended = await Promise.race([drain, overrun]);
     if (ended === 'over') {
       log.warn({ drainSeconds }, 'the drain exceeded its timeout; continuing without it');
     }
+    if (canceled?.aborted) return;
     log.info({ ms: Math.round(steadyNow() - requestedAt) }, 'drained');
     this.#setPhase('drained');
   }

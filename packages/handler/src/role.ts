@@ -114,6 +114,11 @@ export interface DrainBudget {
   readonly signal: AbortSignal;
   /** When the drain times out, as a `steadyNow` timestamp. */
   readonly deadline: number;
+  /**
+   * Aborts when the node is undrained. A role that can resume its work should then return early, because `undrain` is
+   * only called after `drain` has returned. Absent when the node stops.
+   */
+  readonly canceled?: AbortSignal | undefined;
 }
 
 /**
