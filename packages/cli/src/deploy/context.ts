@@ -5,15 +5,23 @@ import type { FileForContainer } from '../engine/engine.ts';
 import type { Clock } from '../model/async.ts';
 import { READY_TIMEOUT_SECONDS, WATCH_SECONDS } from '../model/defaults.ts';
 import { KEY_FILE } from '../model/mounts.ts';
+import type { Order } from '../model/order.ts';
 import type { Progress } from '../model/progress.ts';
 
-/** A snapshot of a cluster, and everything that a command needs to change it. */
-export interface DeployContext extends Cluster {
-  /** Takes a new snapshot. */
-  readonly read: () => Promise<Cluster>;
+/** What a running command provides. */
+export interface Session {
   readonly progress: Progress;
   readonly signal: AbortSignal;
   readonly clock: Clock;
+  /** Lets other commands change the cluster. */
+  readonly unlock: () => Promise<void>;
+  readonly relock: () => Promise<void>;
+}
+
+/** A snapshot of a cluster, and everything that a command needs to change it. */
+export interface DeployContext extends Cluster, Session {
+  /** Takes a new snapshot. */
+  readonly read: () => Promise<Cluster>;
   /** How long a node may take to become ready. */
   readonly readyTimeoutMs: number;
   /** How long new nodes must serve without a fault before they replace others. */
@@ -24,11 +32,9 @@ export interface DeployContext extends Cluster {
   /** The services whose nodes are ready without a route, because they get theirs when another service gives it up. */
   readonly awaitingRoutes?: readonly string[] | undefined;
   /** The gossip key file for new containers; undefined if Compose provides the key. */
-  readonly keyFile: Omit<FileForContainer, 'owner'> | undefined;
+  readonly keyFile: (() => Promise<Omit<FileForContainer, 'owner'>>) | undefined;
   /** The secrets that new containers may need. */
   readonly secrets: SecretTexts;
-  /** The restart policies that Compose's containers had before they were retired, by ID. They have no spec for it. */
-  readonly restartPolicies: Map<string, string>;
 }
 
 /** The command-line options that control a rollout. Times are in seconds. */
@@ -36,31 +42,37 @@ export interface RolloutOptions {
   readonly 'ready-limit'?: number;
   readonly watch?: number;
   readonly 'renew-anon-volumes'?: boolean;
+  /** These override the settings of every service. */
+  readonly order?: Order | undefined;
+  readonly 'at-a-time'?: number | undefined;
 }
 
-/**
- * @param secrets the secrets on the command line
- */
-export async function createContext(
+export function createContext<Driver>(
+  driver: Driver,
   cluster: Cluster,
-  { progress, signal, clock }: Pick<DeployContext, 'progress' | 'signal' | 'clock'>,
-  options: RolloutOptions & { readonly isRollback?: boolean } = {},
-  secrets: SecretTexts = new Map(),
-): Promise<DeployContext> {
+  { progress, signal, clock, unlock, relock }: Session,
+  options: RolloutOptions = {},
+): DeployContext & { readonly driver: Driver } {
   const { 'ready-limit': readyLimit = READY_TIMEOUT_SECONDS, watch = WATCH_SECONDS } = options;
+  let key: Promise<string> | undefined;
   return {
     ...cluster,
+    driver,
     read: () => readCluster(cluster),
     progress,
     signal,
     clock,
-    secrets,
-    restartPolicies: new Map(),
+    unlock,
+    relock,
+    secrets: new Map(),
     readyTimeoutMs: readyLimit * 1000,
     watchMs: watch * 1000,
-    isRollback: options.isRollback === true,
+    isRollback: false,
     renewsVolumes: options['renew-anon-volumes'] === true,
-    keyFile: { path: KEY_FILE, content: `${await gossipKey(cluster)}\n`, mode: 0o400 },
+    keyFile: async () => {
+      key ??= gossipKey(cluster);
+      return { path: KEY_FILE, content: `${await key}\n`, mode: 0o400 };
+    },
   };
 }
 

@@ -248,6 +248,10 @@ export class DockerEngine extends DockerImageStore implements Engine {
     return await this.ask('set the restart policy of a container', updating, [404]);
   }
 
+  async rename(id: string, name: string): Promise<void> {
+    await this.ask('rename a container', this.docker.getContainer(id).rename({ name }));
+  }
+
   async remove(id: string): Promise<void> {
     const container = this.docker.getContainer(id);
     if (this.#reserved.has(id)) {

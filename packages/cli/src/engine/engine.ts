@@ -164,6 +164,7 @@ export interface Engine extends ImageStore {
    * @returns the previous policy; undefined if the container is gone
    */
   setRestartPolicy(id: string, policy: string): Promise<string | undefined>;
+  rename(id: string, name: string): Promise<void>;
   /** Removes a container in any state, and keeps every volume that may hold data. It is idempotent. */
   remove(id: string): Promise<void>;
   /** Replaces a container that was never started with a copy that mounts these volumes. @returns the copy's ID */

@@ -61,3 +61,12 @@ export async function within<T>(clock: Clock, timeoutMs: number, work: Promise<T
     settled.abort('settled');
   }
 }
+
+/** Runs an action on all items at once, and waits for each even when one fails. */
+export async function all<T, R>(items: readonly T[], act: (item: T) => Promise<R>): Promise<R[]> {
+  const results = await Promise.allSettled(items.map(act));
+  return results.map((result) => {
+    if (result.status === 'rejected') throw result.reason;
+    return result.value;
+  });
+}

@@ -115,8 +115,26 @@ export function specInLabels(all: Readonly<Record<string, string>>): Spec | unde
 
 /** Selects a cluster's nodes. Balancers come first, and each role is sorted by number. */
 export function clusterContainers(cluster: string, all: readonly EngineContainer[]): FoundContainer[] {
-  return labeledContainers(cluster, all).filter(({ role }) => role !== 'plain');
+  return labeledContainers(cluster, all).filter((each) => each.role !== 'plain' && !isLeaving(each));
 }
+
+/** Selects the workers that were replaced or removed during a job. They are no longer part of the cluster. */
+export function leavingContainers({
+  name,
+  all,
+}: {
+  readonly name: string;
+  readonly all: readonly EngineContainer[];
+}): FoundContainer[] {
+  return labeledContainers(name, all.filter(isLeaving));
+}
+
+/** Labels cannot change, so the container's name is the mark. */
+const LEAVING = 'rollcall.leaving.';
+
+export const leavingName = (name: string) => `${LEAVING}${name}`;
+
+export const isLeaving = ({ name }: { readonly name: string }) => name.startsWith(LEAVING);
 
 /** Selects the containers of a cluster that are not nodes, such as a database. */
 export function plainContainers({

@@ -39,12 +39,24 @@ export function prefixOf(name: string): string {
   return name.replace(/\d+$/, '');
 }
 
-/** The first `count` of PREFIX1, PREFIX2, … that are not taken. */
-export function freeNames(prefix: string, count: number, taken: ReadonlySet<string>): string[] {
-  const names: string[] = [];
-  for (let number = 1; names.length < count; number += 1) {
-    const name = `${prefix}${number}`;
-    if (!taken.has(name)) names.push(name);
+/** Hands out the node names of one plan. */
+export class Names {
+  readonly #taken: Set<string>;
+
+  constructor(existing: readonly { readonly node: string }[]) {
+    this.#taken = new Set(existing.map(({ node }) => node));
   }
-  return names;
+
+  /** Returns the first of PREFIX1, PREFIX2, … that is free. */
+  take(prefix: string): string {
+    let number = 1;
+    while (this.#taken.has(`${prefix}${number}`)) number += 1;
+    this.#taken.add(`${prefix}${number}`);
+    return `${prefix}${number}`;
+  }
+
+  /** Call this for containers that are gone before any later `take` creates its container. */
+  release(removed: readonly { readonly node: string }[]): void {
+    for (const { node } of removed) this.#taken.delete(node);
+  }
 }

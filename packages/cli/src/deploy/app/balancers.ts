@@ -8,7 +8,7 @@ import { servesDns } from '../../engine/balancer-ports.ts';
 import type { Engine } from '../../engine/engine.ts';
 import { type ImageHost, obtainImage } from '../../images/obtain.ts';
 import { requireNodeImage } from '../../images/require-image.ts';
-import type { DesiredContainer, Spec } from '../../model/container.ts';
+import type { DesiredContainer, FoundContainer, Spec } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
 import { volumeSource } from '../../model/mounts.ts';
 import { balancerName } from '../../model/names.ts';
@@ -17,6 +17,7 @@ import { regularBalancers } from '../../model/nodes.ts';
 import { serverName } from '../../model/server-name.ts';
 import { SERVICE_NAMES_LABEL, servesNames } from '../../model/service-names.ts';
 import { balancerVolumes, DEFAULT_BALANCER_IMAGE, withConnectivity } from '../desired/balancers.ts';
+import { UNRESOLVED } from '../plan/workload.ts';
 import { requireAddresses } from '../ports/address.ts';
 import { choosePorts, firstBalancerPorts, requireDnsPort } from '../ports/balancer-ports.ts';
 import { usableBind } from '../ports/dual-stack.ts';
@@ -112,38 +113,33 @@ function mountedVolumes(given: readonly string[], project: Project): Pick<Spec, 
   }
 }
 
-/**
- * Obtains the balancers' image, and checks what needs one. A balancer keeps its version, which `rollcall upgrade`
- * changes, unless it is from before the cluster was deployed from a file.
- *
- * @throws CliError `IMAGE_ABSENT`, `IMAGE_UNFIT`, `USAGE`
- */
-export async function withBalancerImages(
+/** A balancer keeps its version, which `rollcall upgrade` changes, unless it is from before the app file. */
+export function desiredAppBalancers(
   specs: readonly Spec[],
-  { cluster: keys }: App,
-  { engine, containers }: Cluster,
-  host: ImageHost,
-): Promise<DesiredContainer[]> {
-  const desired: DesiredContainer[] = [];
-  for (const [index, spec] of specs.entries()) {
+  containers: readonly FoundContainer[],
+): DesiredContainer[] {
+  return specs.map((spec, index) => {
     const node = balancerName(index);
     const peers = containers.filter((each) => each.spec?.image === spec.image && servesNames(each.spec.env));
     const model = peers.find((each) => each.node === node) ?? peers[0];
-    desired.push({
-      node,
-      role: 'balancer',
-      spec,
-      imageId: model?.imageId ?? (await currentImage(spec.image, engine, host)),
-    });
-  }
-  const [first] = desired;
-  if (first)
-    await requireAddresses(
-      { bind: keys.bind || undefined, 'stats-bind': keys['stats-bind'] },
-      first.imageId,
-      engine,
-    );
-  return desired;
+    return { node, role: 'balancer', spec, imageId: model?.imageId ?? UNRESOLVED };
+  });
+}
+
+/**
+ * Obtains the balancers' image, and checks what needs one.
+ *
+ * @throws CliError `IMAGE_ABSENT`, `IMAGE_UNFIT`, `USAGE`
+ */
+export async function requireFitBalancers(
+  [first]: readonly DesiredContainer[],
+  { cluster: keys }: App,
+  engine: Engine,
+  host: ImageHost,
+): Promise<void> {
+  if (!first) return;
+  const imageId = first.imageId || (await currentImage(first.spec.image, engine, host));
+  await requireAddresses({ bind: keys.bind || undefined, 'stats-bind': keys['stats-bind'] }, imageId, engine);
 }
 
 async function currentImage(image: string, engine: Engine, host: ImageHost): Promise<string> {

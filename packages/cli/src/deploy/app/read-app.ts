@@ -1,9 +1,12 @@
 /** Reads an app from its Compose project, with everything that is stored on this machine. */
+
 import { readFile } from 'node:fs/promises';
 import { posix, win32 } from 'node:path';
 import * as v from 'valibot';
 import { volumeSource } from '../../model/mounts.ts';
 import type { Progress } from '../../model/progress.ts';
+import type { Provenance } from '../releases/release.ts';
+import type { Checkout } from './checkout.ts';
 import type { App, AppService, FileSource } from './file/app.ts';
 import { compileApp } from './file/compile.ts';
 import { EXTENSION } from './file/extension.ts';
@@ -112,4 +115,13 @@ export async function localMountProblems(app: App, project: Project): Promise<Pr
 
 function hasBindMount({ spec }: AppService): boolean {
   return Object.values(spec.volumes ?? {}).some((volume) => /[\\/]/.test(volumeSource(volume) ?? ''));
+}
+
+/** An app with everything that was read on this machine. */
+export interface LoadedApp {
+  readonly app: App;
+  readonly project: Project;
+  readonly contents: FileContents;
+  readonly checkout: Checkout | undefined;
+  readonly provenance: Provenance;
 }

@@ -8,7 +8,7 @@ import { CLUSTER_LABEL } from '../../model/labels.ts';
 import { writtenSources } from '../../model/mounts.ts';
 import { ONE_OFF_LABEL } from '../../model/one-off.ts';
 import { isRunning } from '../compose/services.ts';
-import { type ServiceKey, serviceContainers } from '../converge/target.ts';
+import { type ServiceKey, serviceContainers } from '../plan/workload.ts';
 import type { App } from './file/app.ts';
 
 /** @throws CliError `VOLUME_ABSENT`, `VOLUME_IN_USE` */
@@ -63,10 +63,4 @@ function rejectOtherWriter(
       },
     );
   }
-}
-
-export async function createVolumes({ volumes }: App, { engine }: Cluster): Promise<void> {
-  await Promise.all(
-    volumes.filter(({ isExternal }) => !isExternal).map((volume) => engine.volumes.ensure(volume)),
-  );
 }

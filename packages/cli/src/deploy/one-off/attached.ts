@@ -9,7 +9,7 @@ import type { EngineContainer } from '../../model/engine-container.ts';
 import type { TemplateContainer } from '../../model/nodes.ts';
 import { HOLDER_LABEL, oneOffContainers, TERMINAL_LABEL } from '../../model/one-off.ts';
 import type { DeployContext } from '../context.ts';
-import { createOneOff } from './create.ts';
+import { createOneOff } from '../execute/containers.ts';
 
 /**
  * Starts a command as a node starts its app, with PORT. The extra execve also lets signals find a command that runs as

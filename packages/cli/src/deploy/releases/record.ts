@@ -7,17 +7,16 @@ import type { FoundContainer, Spec } from '../../model/container.ts';
 import { differences } from '../../model/differences.ts';
 import type { Progress } from '../../model/progress.ts';
 import { releaseName } from '../../model/release-name.ts';
-import { allDependencies, countOf } from '../converge/changes.ts';
-import { runsSource } from '../converge/running-image.ts';
+import { allDependencies, countOf } from '../plan/changes.ts';
 import {
   containersOf,
   type Dependency,
   isSameService,
   type ServiceKey,
-  type ServiceTarget,
   serviceContainers,
   serviceKeys,
-} from '../converge/target.ts';
+  type Workload,
+} from '../plan/workload.ts';
 import type { History } from './history.ts';
 import { pinReleases, pinRunning } from './pins.ts';
 import {
@@ -29,6 +28,7 @@ import {
   releasedContainers,
   runsRelease,
 } from './release.ts';
+import { runsSource } from './running-image.ts';
 
 /** A service as a deploy wants it. */
 interface Wanted extends ServiceKey {
@@ -46,12 +46,6 @@ export class NextRelease {
   readonly #cluster: Cluster;
   /** The number for a state that the history does not know, such as that of a cluster from an earlier version. */
   readonly #unrecorded: number | undefined;
-
-  static async begin(cluster: Cluster, known: History, wanted: readonly Wanted[]): Promise<NextRelease> {
-    const next = new NextRelease(cluster, known, wanted);
-    await next.begin();
-    return next;
-  }
 
   /** Changes nothing, so a dry run can use it. */
   constructor(cluster: Cluster, history: History, wanted: readonly Wanted[], progress?: Progress) {
@@ -103,7 +97,7 @@ export class NextRelease {
   async finish(
     cluster: Cluster,
     provenance: Provenance,
-    targets: readonly ServiceTarget[] = [],
+    targets: readonly Workload[] = [],
   ): Promise<Release> {
     const { current } = this.#history;
     const containers = serviceContainers(cluster);
@@ -132,7 +126,7 @@ async function record(
   history: History,
   number: number,
   provenance: Provenance,
-  targets: readonly ServiceTarget[],
+  targets: readonly Workload[],
 ): Promise<Release> {
   const { current } = history;
   const containers = releasedContainers(serviceContainers(cluster));
@@ -178,7 +172,7 @@ async function record(
 }
 
 /** A rollback runs no jobs, so the dependencies of a job take its place. */
-function lastingDependencies(target: ServiceTarget, targets: readonly ServiceTarget[]): Dependency[] {
+function lastingDependencies(target: Workload, targets: readonly Workload[]): Dependency[] {
   const jobs = allDependencies(target, targets).filter(({ spec }) => spec.isJob);
   return [target, ...jobs]
     .flatMap(({ dependsOn }) => dependsOn)

@@ -10,7 +10,7 @@ import {
   isSameService,
   type ServiceKey,
   serviceKeys,
-} from '../converge/target.ts';
+} from '../plan/workload.ts';
 
 export interface ReleasedService extends ServiceKey {
   readonly count: number;

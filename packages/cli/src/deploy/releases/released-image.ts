@@ -6,9 +6,9 @@ import type { FoundContainer } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
 import { pinsOf } from '../../model/pins.ts';
 import { releaseName } from '../../model/release-name.ts';
-import { runningImageId, runsSource } from '../converge/running-image.ts';
-import { containersOf, type ServiceTarget } from '../converge/target.ts';
+import { containersOf, type Workload } from '../plan/workload.ts';
 import { isAsReleased, type Release, type ReleasedService } from './release.ts';
+import { runningImageId, runsSource } from './running-image.ts';
 
 /**
  * The original image is preferred, because it gets the current runtime.
@@ -21,7 +21,7 @@ export async function releasedImage(
   { number }: Pick<Release, 'number'>,
   containers: readonly FoundContainer[],
   cluster: Cluster,
-): Promise<Pick<ServiceTarget, 'service' | 'role' | 'spec' | 'imageId'>> {
+): Promise<Pick<Workload, 'service' | 'role' | 'spec' | 'imageId'>> {
   const { engine } = cluster;
   const { service, role, spec, image } = released;
   const target = (name: string, imageId?: string) => ({

@@ -1,22 +1,31 @@
 /** Plans the return of a cluster to a release. */
 
 import type { Cluster } from '../../cluster/cluster.ts';
+import { pendingRelease } from '../../cluster/pending.ts';
 import type { FoundContainer } from '../../model/container.ts';
 import { volumeSource } from '../../model/mounts.ts';
-import { type Change, countOf, isDeployed, planChanges } from '../converge/changes.ts';
-import type { Convergence } from '../converge/converge.ts';
-import { rejectHandovers } from '../converge/succession.ts';
+import { countOf, isDeployed, planChanges, type ServiceChange } from '../plan/changes.ts';
+import type { DesiredApp } from '../plan/desired.ts';
+import { rejectHandovers } from '../plan/succession.ts';
 import {
   containersOf,
   isSameService,
-  type ServiceTarget,
+  type ServiceKey,
   serviceContainers,
   serviceKeys,
-} from '../converge/target.ts';
+  type Workload,
+} from '../plan/workload.ts';
 import { type Release, type ReleasedService, releasedContainers } from './release.ts';
 import { releasedImage, runsReleasedImage } from './released-image.ts';
 
-export interface Restoration extends Convergence {
+/** It has no order, because an earlier release cannot vouch that the running one tolerates a second writer. */
+const STRATEGY = { batches: 'all' } as const;
+
+export interface Restoration extends DesiredApp {
+  readonly workloads: readonly Workload[];
+  readonly obsolete: readonly ServiceKey[];
+  /** The services that need more than a start. */
+  readonly differing: readonly ServiceKey[];
   /** Explains each plain container that stays as it is. */
   readonly notes: readonly string[];
 }
@@ -40,7 +49,7 @@ export async function planRestoration(
       role === 'plain' && state !== 'created' && mounts.some(({ isWritable }) => isWritable),
   );
   const kept = new Set(stateful);
-  const targets: ServiceTarget[] = [];
+  const workloads: Workload[] = [];
   for (const released of release.services) {
     const holders = stateful.filter((container) => holdsDataOf(container, released));
     const isSameImage = await Promise.all(holders.map((each) => runsReleasedImage(each, released, cluster)));
@@ -49,24 +58,29 @@ export async function planRestoration(
     const existing = containersOf(released, counts);
     const count = existing.length > 0 ? countOf(existing) : released.count;
     const { dependsOn = [] } = released;
-    targets.push({ ...(await releasedImage(released, release, containers, cluster)), count, dependsOn });
+    workloads.push({
+      ...(await releasedImage(released, release, containers, cluster)),
+      count,
+      dependsOn,
+      strategy: STRATEGY,
+    });
   }
-  rejectHandovers(targets, containers);
+  rejectHandovers(workloads, containers);
   const staying = serviceKeys([...kept]);
   const obsolete = serviceKeys(containers).filter(
-    (key) => ![...targets, ...staying].some((each) => isSameService(each, key)),
+    (key) => ![...workloads, ...staying].some((each) => isSameService(each, key)),
   );
-  const changes = planChanges(targets, obsolete, containers);
+  const changes = planChanges(workloads, obsolete, containers);
   return {
-    targets: targets.map((target) => awaitingOnlyChanges(target, changes)),
-    changes,
-    balancers: undefined,
+    workloads: workloads.map((workload) => awaitingOnlyChanges(workload, changes)),
+    obsolete,
+    differing: changes.filter(({ action }) => action !== 'start'),
     secrets: new Map(
       Object.entries(release.secrets).map(([version, text]) => [version, Buffer.from(text, 'base64')]),
     ),
-    isRollback: true,
+    whole: 'rollback',
     notes: staying
-      .filter((key) => !targets.some((each) => isSameService(each, key)))
+      .filter((key) => !workloads.some((each) => isSameService(each, key)))
       .map(
         ({ service }) =>
           `${service} has data, so it is not rolled back, although its image is not part of release ${release.number}.`,
@@ -75,12 +89,12 @@ export async function planRestoration(
 }
 
 /** The release that is being replaced may be why a database is unhealthy, so a rollback does not wait for that. */
-function awaitingOnlyChanges(target: ServiceTarget, changes: readonly Change[]): ServiceTarget {
-  const dependsOn = target.dependsOn.map(({ service, mustBeHealthy }) => ({
+function awaitingOnlyChanges(workload: Workload, changes: readonly ServiceChange[]): Workload {
+  const dependsOn = workload.dependsOn.map(({ service, mustBeHealthy }) => ({
     service,
     mustBeHealthy: mustBeHealthy && changes.some((each) => each.service === service && isDeployed(each)),
   }));
-  return { ...target, dependsOn };
+  return { ...workload, dependsOn };
 }
 
 /** The service may have been renamed since. */
@@ -91,4 +105,12 @@ function holdsDataOf({ service, mounts }: FoundContainer, released: ReleasedServ
     released.role === 'plain' &&
     mounts.some(({ source, isWritable }) => isWritable && sources.includes(source))
   );
+}
+
+/** If an interrupted command has left the cluster in another state, the current release is the one to return to. */
+export async function defaultRelease(current: Release, cluster: Cluster): Promise<number | undefined> {
+  if (pendingRelease(cluster) === current.number) return current.number;
+  // `rollcall up` and Rollcall 0.1 do not mark their changes.
+  const { differing } = await planRestoration(current, cluster);
+  return differing.length === 0 ? current.previous : current.number;
 }

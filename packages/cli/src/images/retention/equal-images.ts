@@ -1,7 +1,7 @@
 /** A fully cached rebuild can give an image a new ID. These functions hide that from plans, which compare IDs. */
 
 import type { ImageStore } from '../../engine/image-store.ts';
-import type { DesiredContainer, FoundContainer } from '../../model/container.ts';
+import type { FoundContainer, Spec } from '../../model/container.ts';
 
 type Store = Pick<ImageStore, 'runsImage'>;
 
@@ -18,14 +18,14 @@ export async function withEqualImage(
 /** Applies `withEqualImage` to each container, using the desired image with the same name and service. */
 export async function withEqualImages(
   containers: readonly FoundContainer[],
-  desired: readonly Pick<DesiredContainer, 'spec' | 'imageId'>[],
+  desired: readonly { readonly spec: Spec; readonly imageId: string | undefined }[],
   store: Store,
 ): Promise<FoundContainer[]> {
   return await Promise.all(
     containers.map(async (container) => {
       const { image, service } = container.spec ?? {};
       const wanted = desired.find(({ spec }) => spec.image === image && spec.service === service);
-      return wanted ? await withEqualImage(container, wanted.imageId, store) : container;
+      return wanted?.imageId ? await withEqualImage(container, wanted.imageId, store) : container;
     }),
   );
 }

@@ -1,7 +1,7 @@
 /** An app as its Compose file describes it, after validation. */
 import type { VolumeDefinition } from '../../../engine/volume-store.ts';
 import type { Spec } from '../../../model/container.ts';
-import type { ServiceTarget } from '../../converge/target.ts';
+import type { ServiceTarget } from '../../plan/workload.ts';
 import type { ImageSource } from '../images.ts';
 import type { ClusterExtension } from './extension.ts';
 

@@ -1,0 +1,153 @@
+/** Turns an app file into a desired app. */
+
+import type { Cluster } from '../../cluster/cluster.ts';
+import { rejectComposeCluster } from '../../cluster/compose-guard.ts';
+import { type SecretTexts, versionSecrets } from '../../cluster/secrets.ts';
+import type { ImageHost } from '../../images/obtain.ts';
+import type { DesiredContainer, FoundContainer, Spec } from '../../model/container.ts';
+import { msg, suggest } from '../../model/message.ts';
+import { newestNode } from '../../model/nodes.ts';
+import { DEFAULT_SERVICE } from '../../model/service-variables.ts';
+import { whyPinned } from '../../model/swarm.ts';
+import type { RolloutOptions } from '../context.ts';
+import type { DesiredApp } from '../plan/desired.ts';
+import { rejectHandovers, routeHolders } from '../plan/succession.ts';
+import {
+  containersOf,
+  isSameService,
+  serviceContainers,
+  serviceKeys,
+  type Workload,
+} from '../plan/workload.ts';
+import { NextRelease } from '../releases/record.ts';
+import { runningImageId } from '../releases/running-image.ts';
+import type { Deployed } from '../releases/transaction.ts';
+import { balancerNames } from '../swarm/balancer-names.ts';
+import { balancerSpecs, desiredAppBalancers } from './balancers.ts';
+import { EXTENSION } from './file/extension.ts';
+import type { Problem } from './file/problems.ts';
+import type { PreparedImage } from './images.ts';
+import type { LoadedApp } from './read-app.ts';
+import { fileRecord } from './record.ts';
+import { withServiceNames } from './service-names.ts';
+import { completeSpec } from './service-spec.ts';
+import { requireUsableVolumes } from './volumes.ts';
+
+const SWARM_SECRET_BYTES = 500 * 1024;
+
+export interface FileApp extends DesiredApp {
+  readonly workloads: readonly Workload[];
+  readonly balancers: readonly DesiredContainer[];
+  /** The services that were not deployed from a file, and are left as they are. */
+  readonly others: readonly string[];
+}
+
+/** @throws CliError `APP_FILE_INVALID`, or another if the cluster's engine cannot run the app */
+export async function desiredApp(
+  loaded: LoadedApp,
+  images: ReadonlyMap<string, PreparedImage>,
+  { cluster, history }: Deployed,
+  options: RolloutOptions,
+  host: ImageHost,
+): Promise<FileApp> {
+  const { app, project } = loaded;
+  const { engine } = cluster;
+  await rejectComposeCluster(cluster);
+  const containers = serviceContainers(cluster);
+  const [completed, ownBalancers] = await Promise.all([
+    completeSpecs(loaded, images, cluster),
+    balancerSpecs(app, project, cluster),
+    requireUsableVolumes(app, cluster),
+  ]);
+  const specsOf = (role: string) => completed.specs.filter((_, index) => app.services[index]?.role === role);
+  const named = withServiceNames({
+    services: specsOf('backend'),
+    plain: specsOf('plain'),
+    balancers: ownBalancers,
+  });
+  const { swarm } = app.cluster;
+  const serviceNames = balancerNames(named.services[0]?.serviceNames ?? [], named.plain, cluster.containers);
+  const balancers = swarm ? named.balancers.map((spec) => ({ ...spec, serviceNames })) : named.balancers;
+  const specs = new Map([...named.services, ...named.plain].map((spec) => [spec.service, spec]));
+  if (swarm) project.reject(named.services.flatMap((spec) => unfitSecrets(spec, completed.secrets)));
+  const resolving = app.services.map(async ({ service, role, count, dependsOn }): Promise<Workload[]> => {
+    const spec = specs.get(service);
+    if (!spec) return [];
+    const imageId = await runningImageId(containersOf({ service, role }, containers), spec.image, engine);
+    const { order = spec.extras?.updateOrder, 'at-a-time': atATime } = options;
+    return [{ service, role, count, dependsOn, spec, imageId, strategy: { order, atATime, batches: 'all' } }];
+  });
+  const targets = (await Promise.all(resolving)).flat();
+  rejectHandovers(targets, containers);
+  const unlisted = serviceKeys(containers).filter((key) => !targets.some((each) => isSameService(each, key)));
+  const obsolete = unlisted.filter(
+    (key) => specs.has(key.service) || containersOf(key, containers).some(({ spec }) => spec?.isFromFile),
+  );
+  project.reject(
+    takenRoutes(
+      targets,
+      containers.filter((each) => !specs.has(each.service) && !each.spec?.isFromFile),
+    ),
+  );
+  const next = new NextRelease(cluster, history, targets, host.progress);
+  const desired = desiredAppBalancers(balancers, cluster.containers);
+  return {
+    whole: 'deploy',
+    workloads: targets.map((each) => ({
+      ...each,
+      spec: next.stamp(each),
+      isUnverified: containersOf(each, containers).some((container) => next.isUnfinished(container)),
+    })),
+    obsolete,
+    balancers: desired,
+    volumes: app.volumes.filter(({ isExternal }) => !isExternal),
+    record: fileRecord(loaded, { next, workloads: targets, balancers: desired }, { cluster, history }, host),
+    secrets: completed.secrets,
+    others: unlisted.filter((key) => !obsolete.includes(key)).map(({ service }) => service),
+  };
+}
+
+/** @returns the specs in the order of the services */
+async function completeSpecs(
+  { app, project, contents }: LoadedApp,
+  images: ReadonlyMap<string, PreparedImage>,
+  cluster: Cluster,
+): Promise<{ specs: Spec[]; secrets: SecretTexts }> {
+  const completing = app.services.map(async (each) => {
+    const { service } = each;
+    const own = containersOf(each, serviceContainers(cluster));
+    const { versions, texts } = await versionSecrets(contents.get(service) ?? new Map(), own, cluster.engine);
+    const image = images.get(service) ?? { name: '', config: undefined };
+    const before = newestNode(own, service)?.spec;
+    return {
+      ...completeSpec(each, { image, before, secrets: versions, directory: project.directory }),
+      texts,
+    };
+  });
+  const completed = await Promise.all(completing);
+  project.reject(completed.flatMap(({ problems }) => problems));
+  return {
+    specs: completed.map(({ spec }) => spec),
+    secrets: new Map(completed.flatMap(({ texts }) => [...texts])),
+  };
+}
+
+/** @param others the containers of services that the deploy leaves alone */
+function takenRoutes(targets: readonly Workload[], others: readonly FoundContainer[]): Problem[] {
+  return targets.flatMap((target) =>
+    routeHolders(target, others).map(({ service = DEFAULT_SERVICE }) => ({
+      path: ['services', target.service, EXTENSION, 'route'],
+      reason: msg`is taken by ${service}. Choose another, or run ${suggest(`down --service ${service}`)}`,
+    })),
+  );
+}
+
+function unfitSecrets(spec: Spec, texts: SecretTexts): Problem[] {
+  const { service = '', secrets = {} } = spec;
+  return Object.entries(whyPinned(spec, []) ? {} : secrets).flatMap(([name, version]) => {
+    const bytes = texts.get(version)?.length ?? 0;
+    if (bytes > 0 && bytes < SWARM_SECRET_BYTES) return [];
+    const reason = `has ${name} with ${bytes} bytes, but Swarm needs at least 1 byte and less than 500 KiB`;
+    return [{ path: ['services', service, name.startsWith('/') ? 'configs' : 'secrets'], reason }];
+  });
+}

@@ -1,0 +1,32 @@
+import { expect, it } from 'vitest';
+import { startCommand } from '../../cluster/overview/problem.ts';
+import type { Engine } from '../../engine/engine.ts';
+import { foundBalancer, foundContainer } from '../../model/test-containers.ts';
+import { withServiceNames } from '../app/service-names.ts';
+import { planRestart } from '../plan/restart.ts';
+import { selectTargets } from './restart-targets.ts';
+
+const spec = { image: 'shop', env: {}, service: 'web', isFromFile: true } as const;
+
+it('suggests `restart` for a stopped node of an app file, which replaces it', () => {
+  const node = foundContainer('s1', { state: 'exited', spec });
+  expect(String(startCommand(node))).toBe('rollcall restart s1');
+  const targets = selectTargets(
+    { name: 'rollcall', engine: {} as Engine, containers: [node], all: [] },
+    's1',
+  );
+  expect(planRestart(targets, [node], { atATime: undefined, order: undefined })).toMatchObject([
+    { batches: [{ old: [node], create: [{ spec }] }] },
+  ]);
+});
+
+it('suggests `up` only without an app file', () => {
+  const { balancers } = withServiceNames({
+    services: [spec],
+    plain: [],
+    balancers: [{ image: 'ha', env: {} }],
+  });
+  expect(String(startCommand({ ...foundBalancer('ha'), spec: balancers[0] }))).toBe('rollcall deploy');
+  expect(String(startCommand(foundBalancer('ha')))).toBe('rollcall up');
+  expect(String(startCommand(foundContainer('s1')))).toBe('rollcall up');
+});
