@@ -177,7 +177,7 @@ describe('logs', () => {
   });
 
   it("of all nodes have the node's name before each line", async () => {
-    const lines = (await cluster.succeed('logs', '--tail', '5')).trimEnd().split('\n');
+    const lines = (await cluster.succeed('logs', '--tail', '5', '--current')).trimEnd().split('\n');
     expect(new Set(lines.map((line) => line.split('|')[0]?.trim()))).toEqual(new Set(['ha', 's1', 's2']));
     expect(lines).toHaveLength(15);
   });

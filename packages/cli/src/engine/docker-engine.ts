@@ -160,7 +160,12 @@ export class DockerEngine extends DockerImageStore implements Engine {
     return (await this.ask('inspect a container', this.docker.getContainer(id).inspect())).Config.User;
   }
 
-  async reserve(name: string, labels: Readonly<Record<string, string>>): Promise<string | undefined> {
+  async reserve(
+    name: string,
+    labels: Readonly<Record<string, string>>,
+    imageId?: string,
+  ): Promise<string | undefined> {
+    if (imageId !== undefined) return await this.#pin(name, labels, imageId);
     // The engine requires a command, although this container is never started.
     const options = { name, Labels: { ...labels }, Cmd: ['/absent'] };
     const create = (Image: string) =>
@@ -168,6 +173,14 @@ export class DockerEngine extends DockerImageStore implements Engine {
     const id = (await this.withAnyImage(create))?.id;
     if (id !== undefined) this.#reserved.add(id);
     return id;
+  }
+
+  async #pin(name: string, Labels: Record<string, string>, Image: string): Promise<string | undefined> {
+    // The engine would otherwise create and fill an anonymous volume for each VOLUME of the image.
+    const Tmpfs = Object.fromEntries((await this.imageVolumes(Image)).map((path) => [path, '']));
+    const options = { name, Image, Labels, Entrypoint: ['/absent'], HostConfig: { Tmpfs } };
+    const created = this.docker.createContainer(options);
+    return (await this.ask(`create the container ${name}`, created, [404, 409]))?.id;
   }
 
   async create(cluster: string, container: DesiredContainer): Promise<string> {

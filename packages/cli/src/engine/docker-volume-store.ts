@@ -1,14 +1,19 @@
 import { posix } from 'node:path';
 import { archiveOf, type Container, type Docker, entriesOf, statusOf } from '@rollcall/docker';
+import type Dockerode from 'dockerode';
+import { poll, systemClock } from '../model/async.ts';
 import { engineError } from './engine-error.ts';
 import { withUnstartedContainer } from './unstarted-container.ts';
-import type { VolumeDefinition, VolumeStore } from './volume-store.ts';
+import type { VolumeDefinition, VolumeFiles, VolumeStore } from './volume-store.ts';
 
 const MOUNT_POINT = '/rollcall-volume';
 /** Marks temporary containers. Its value is the name of the volume. */
 const VOLUME_LABEL = 'rollcall.volume';
 /** A temporary container that is older than this was left by an interrupted command. */
 const LEFTOVER_SECONDS = 60;
+/** A writer that has its turn for longer than this is assumed to have been killed. */
+const TURN_MS = 15_000;
+const POLL_MS = 100;
 
 type WithImage = <T>(create: (image: string) => Promise<T>) => Promise<T>;
 
@@ -56,6 +61,48 @@ export class DockerVolumeStore implements VolumeStore {
     });
   }
 
+  async open<T>(
+    { name, labels }: Pick<VolumeDefinition, 'name' | 'labels'>,
+    access: 'read' | 'write',
+    use: (files: VolumeFiles) => Promise<T>,
+  ): Promise<T> {
+    // The engine creates the volume for the mount. dockerode's type requires options that the API does not.
+    const mount = { Type: 'volume', Source: name, Target: MOUNT_POINT, VolumeOptions: { Labels: labels } };
+    // The container's name is the lock, and a writer whose container was removed cannot write.
+    const lock = `rollcall.writer.${name}`;
+    const options = {
+      ...(access === 'write' && { name: lock }),
+      Image: await this.#anyImage(),
+      Labels: { [VOLUME_LABEL]: name },
+      HostConfig: { Mounts: [mount as Dockerode.MountSettings] },
+    };
+    return await this.#attempt(`access the volume ${name}`, async () => {
+      const deadline = systemClock.now() + 3 * TURN_MS;
+      for (;;) {
+        try {
+          return await withUnstartedContainer(this.#docker, options, (each) => use(filesIn(each)));
+        } catch (error) {
+          if (statusOf(error) !== 409 || systemClock.now() > deadline) throw error;
+          await this.#awaitTurn(lock);
+        }
+      }
+    });
+  }
+
+  async #awaitTurn(lock: string): Promise<void> {
+    const holder = async () => (await this.#docker.getContainer(lock).inspect().catch(ignoreMissing))?.Id;
+    const first = await holder();
+    // The engine reserves a name before it lists the container.
+    if (first === undefined) return await systemClock.sleep(POLL_MS);
+    const pace = { everyMs: POLL_MS, timeoutMs: TURN_MS };
+    if (await poll({ clock: systemClock }, pace, async () => (await holder()) !== first)) return;
+    // Another waiting writer may be removing it, too.
+    await this.#docker
+      .getContainer(first)
+      .remove({ force: true, v: true })
+      .catch(() => undefined);
+  }
+
   async discard(name: string): Promise<void> {
     if (!(await this.exists(name))) return;
     await this.#attempt(`remove the volume ${name}`, async () => {
@@ -93,4 +140,21 @@ export class DockerVolumeStore implements VolumeStore {
       throw engineError(this.#host, what, error);
     }
   }
+}
+
+function filesIn(container: Container): VolumeFiles {
+  return {
+    async read(name) {
+      const archive = await container.getArchive({ path: `${MOUNT_POINT}/${name}` }).catch(ignoreMissing);
+      return archive && (await entriesOf(archive))[0]?.content;
+    },
+    async write(files) {
+      const entries = [...files].map(([file, content]) => [file, { content, mode: 0o400 }]);
+      await container.putArchive(archiveOf(Object.fromEntries(entries)), { path: MOUNT_POINT });
+    },
+  };
+}
+
+function ignoreMissing(error: unknown): undefined {
+  if (statusOf(error) !== 404) throw error;
 }

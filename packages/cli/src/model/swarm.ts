@@ -76,8 +76,13 @@ export function swarmNameProblem(service: string, others: readonly string[]): st
 /**
  * A task pulls its image before it uses a local one, so a name on Docker Hub would win over a shipped image. No registry
  * listens at this address, and only root could start one.
+ *
+ * With the classic image store, a prune leaves an image in use only its alphabetically last name. Tasks need this one,
+ * so it must sort after the `docker.io/` names that the image also has on the manager.
  */
-const NO_REGISTRY = '127.0.0.1:1';
+const NO_REGISTRY = 'localhost:1';
+/** Services keep this name until their next update. */
+const EARLIER_NO_REGISTRY = '127.0.0.1:1';
 
 /** The name of an image that was shipped to the hosts. */
 export function shippedName(cluster: string, digest: string): string {
@@ -85,7 +90,9 @@ export function shippedName(cluster: string, digest: string): string {
 }
 
 export function isShippedName(name: string, cluster: string): boolean {
-  return name.startsWith(shippedName(cluster, ''));
+  return [NO_REGISTRY, EARLIER_NO_REGISTRY].some((each) =>
+    name.startsWith(`${each}/${releaseName(cluster, '')}`),
+  );
 }
 
 /**

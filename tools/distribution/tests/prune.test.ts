@@ -1,0 +1,134 @@
+/** Prunes engines that the tests start themselves. The two image stores remove different tags from an image in use. */
+import { execFile } from 'node:child_process';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { AMPLE_TIME, hostImage, NestedEngine, request, Stage, until } from '@rollcall/testkit';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { newestEngineOptions } from './newest-engine.ts';
+import { workspace } from './packed.ts';
+
+const ROLLCALL = join(workspace, 'packages', 'cli', 'bin', 'rollcall.js');
+const QUICKLY = ['--ready-limit', '600', '--watch', '0'];
+const PORTS = { shop: 8080, staging: 8090 };
+type App = keyof typeof PORTS;
+
+/** An image without the runtime that responds with its version. */
+const dockerfile = (version: string) => `FROM scratch
+COPY --from=rollcall/runtime /opt/rollcall/bin/busybox /bin/busybox
+RUN ["busybox", "sh", "-c", "busybox mkdir /srv && echo -n ${version} > /srv/index.html"]
+EXPOSE 8000
+CMD ["busybox", "httpd", "-f", "-p", "8000", "-h", "/srv"]
+`;
+
+describe.each(['classic', 'containerd'])('with the %s image store', (store) => {
+  let stage: Stage;
+  let host: NestedEngine;
+  let directory: string;
+  const docker = (...words: string[]) => host.run('docker', ...words);
+  const database = () => docker('ps', '--quiet', '--filter', 'label=rollcall.service=db');
+  const served = async () => (await request(`http://127.0.0.1:${host.container.port(PORTS.shop)}/`)).text();
+
+  async function rollcall(app: App, ...words: string[]): Promise<string> {
+    const options = { cwd: directory, env: { ...process.env, DOCKER_HOST: host.address } };
+    const line = [ROLLCALL, ...words, '--yes', '--file', `${app}.yaml`];
+    const { stdout, stderr } = await promisify(execFile)(process.execPath, line, options);
+    return stderr + stdout;
+  }
+
+  async function build(tag: string, text: string): Promise<void> {
+    await host.container.writeFiles({ '/context/Dockerfile': text });
+    await docker('build', '--quiet', '--tag', tag, '/context');
+  }
+
+  async function deploy(name: App, version: string, swarm = false): Promise<void> {
+    await build('shop', dockerfile(version));
+    const web = {
+      image: 'shop',
+      pull_policy: 'never',
+      scale: 1,
+      environment: AMPLE_TIME,
+      'x-rollcall': { port: 8000 },
+    };
+    const db = { image: 'db', pull_policy: 'never', volumes: ['data:/data'], stop_signal: 'SIGKILL' };
+    const app = name === 'shop' ? { services: { web, db }, volumes: { data: {} } } : { services: { web } };
+    const ports = { bind: '0.0.0.0', http: PORTS[name], stats: PORTS[name] + 1 };
+    await writeFile(
+      join(directory, `${name}.yaml`),
+      JSON.stringify({ name, ...app, 'x-rollcall': { ...ports, swarm } }),
+    );
+    await rollcall(name, 'deploy', ...QUICKLY);
+  }
+
+  async function provideImages(): Promise<void> {
+    await host.load(await stage.docker.getImages({ names: ['rollcall/haproxy', 'rollcall/runtime'] }));
+    await build('db', `${dockerfile('db')}VOLUME /data\n`);
+  }
+
+  beforeAll(async () => {
+    stage = await Stage.open('prune');
+    directory = await stage.directory();
+    const options =
+      store === 'classic' ? { image: await hostImage(stage) } : await newestEngineOptions(stage);
+    host = await NestedEngine.start(stage, { ...options, ports: [PORTS.shop] });
+    await provideImages();
+  });
+  afterAll(() => stage?.close());
+
+  it('pins three releases and the database, without creating volumes', async () => {
+    for (const version of ['one', 'two', 'three']) await deploy('shop', version);
+    const pins = await host.client.listContainers({ all: true, filters: { label: ['rollcall.pin=shop'] } });
+    expect(pins.map(({ Mounts }) => Mounts.filter(({ Type }) => Type === 'volume'))).toEqual([
+      [],
+      [],
+      [],
+      [],
+    ]);
+  });
+
+  // https://github.com/basecamp/kamal/issues/1922
+  it.runIf(store === 'classic')('keeps them when another app with the same image cleans up', async () => {
+    const pins = () => docker('ps', '--all', '--quiet', '--filter', 'label=rollcall.pin');
+    const before = await pins();
+    await deploy('staging', 'one');
+    await rollcall('staging', 'down');
+    expect(await pins()).toBe(before);
+  });
+
+  // https://github.com/basecamp/kamal/pull/270
+  it('rolls back twice and forward again between prunes, and leaves the database running', async () => {
+    const before = await database();
+    await docker('image', 'prune', '--all', '--force');
+    await expect(docker('image', 'inspect', 'shop')).rejects.toThrow('No such image');
+    expect(await rollcall('shop', 'rollback', ...QUICKLY)).not.toMatch(/\bdb has data|could not/);
+    expect(await served()).toBe('two');
+    await docker('system', 'prune', '--all', '--force', '--filter', 'label!=rollcall.pin');
+    await rollcall('shop', 'rollback', ...QUICKLY);
+    expect(await served()).toBe('one');
+    await rollcall('shop', 'rollback', '3', ...QUICKLY);
+    expect(await served()).toBe('three');
+    expect(await database()).toBe(before);
+  });
+
+  it('leaves no container, volume or tag after down', async () => {
+    await rollcall('shop', 'down', '--volumes');
+    expect(await docker('ps', '--all', '--quiet')).toBe('');
+    expect(await docker('volume', 'ls', '--quiet')).toBe('');
+    expect(await docker('images', '--format', '{{.Repository}}')).not.toMatch(/rollcall-(kept|release)/);
+  });
+
+  // https://github.com/caprover/caprover/issues/180
+  it.runIf(store === 'classic')('lets a Swarm restart a task after a prune, and roll back', async () => {
+    const task = () => docker('ps', '--quiet', '--filter', 'label=rollcall.service=web');
+    const untilServed = (version: string) => until(version, served, { accept: (text) => text === version });
+    await provideImages();
+    await docker('swarm', 'init', '--dispatcher-heartbeat', '30s');
+    for (const version of ['one', 'two']) await deploy('shop', version, true);
+    await docker('container', 'prune', '--force', '--filter', 'label!=rollcall.pin');
+    await docker('image', 'prune', '--all', '--force');
+    await docker('rm', '--force', ...(await task()).split('\n'));
+    await untilServed('two');
+    await rollcall('shop', 'rollback', ...QUICKLY);
+    await untilServed('one');
+  });
+});
