@@ -8,7 +8,7 @@ import type { Engine, StdoutLine } from '../engine/engine.ts';
 import type { VolumeFiles } from '../engine/volume-store.ts';
 import type { FoundContainer } from '../model/container.ts';
 import { CLUSTER_LABEL } from '../model/labels.ts';
-import { freeNames } from '../model/names.ts';
+import { Names } from '../model/names.ts';
 import type { Progress } from '../model/progress.ts';
 import type { Cluster } from './cluster.ts';
 
@@ -120,7 +120,7 @@ async function save(
   let index = await readIndex(files);
   const writes = new Map<string, Buffer>();
   for (const { id, node, service, spec, lines } of logs) {
-    const [file = ''] = freeNames('log', 1, new Set(index.map((each) => each.file)));
+    const file = new Names(index.map((each) => each.file)).take('log');
     const times = { from: lines[0]?.at ?? '', to: lines.at(-1)?.at ?? '' };
     const counts = { lines: lines.length, appLines: lines.filter(({ isApp }) => isApp).length };
     const log = { file, id, node, service, release: spec?.release, ...times, ...counts };

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { balancerName, byNumber, defaultPrefix, freeNames, isNumbered, prefixOf } from './names.ts';
+import { balancerName, byNumber, defaultPrefix, isNumbered, Names, prefixOf } from './names.ts';
 
 it('sorts names by their numbers', () => {
   expect(['s10', 's2', 'ha', 's1'].sort(byNumber)).toEqual(['ha', 's1', 's2', 's10']);
@@ -36,6 +36,8 @@ it.each([
 });
 
 it('chooses the lowest free names', () => {
-  expect(freeNames('s', 3, new Set(['s1', 's3']))).toEqual(['s2', 's4', 's5']);
-  expect(freeNames('s', 0, new Set())).toEqual([]);
+  const names = new Names(['s1', 's3']);
+  expect([names.take('s'), names.take('s')]).toEqual(['s2', 's4']);
+  names.release([{ node: 's1' }]);
+  expect(names.take('s')).toBe('s1');
 });

@@ -39,12 +39,12 @@ export function prefixOf(name: string): string {
   return name.replace(/\d+$/, '');
 }
 
-/** Hands out the node names of one plan. */
+/** Hands out numbered names. */
 export class Names {
   readonly #taken: Set<string>;
 
-  constructor(existing: readonly { readonly node: string }[]) {
-    this.#taken = new Set(existing.map(({ node }) => node));
+  constructor(taken: readonly string[]) {
+    this.#taken = new Set(taken);
   }
 
   /** Returns the first of PREFIX1, PREFIX2, … that is free. */

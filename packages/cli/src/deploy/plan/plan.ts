@@ -30,7 +30,8 @@ export function plan(
 ): Plan {
   const { workloads = [], obsolete = [], sidecars = [], record } = desired;
   const { containers, leaving, failedJobs } = observed;
-  const planning = { desired, observed, scheduler, watchMs, names: new Names([...containers, ...leaving]) };
+  const names = new Names([...containers, ...leaving].map(({ node }) => node));
+  const planning = { desired, observed, scheduler, watchMs, names };
   const differing = planChanges(workloads, obsolete, containers, failedJobs);
   const main = [
     ...planServices(differing, planning),
