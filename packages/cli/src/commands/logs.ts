@@ -7,6 +7,7 @@ import { requireAnyNodes } from '../cluster/unmanaged.ts';
 import type { Host } from '../host.ts';
 import { displayName, type FoundContainer } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
+import { leavingContainers } from '../model/labels.ts';
 import type { Output } from '../output/stream.ts';
 import { type Color, createPaint } from '../output/text.ts';
 import { openCluster } from './open-cluster.ts';
@@ -66,7 +67,7 @@ export const logs = defineCommand({
     const found = await requireAnyNodes(await orchestrator.read());
     const { node: name, since = '', tail = since ? 'all' : DEFAULT_TAIL, app } = values;
     const query = { name, since, tail, app };
-    const all = allContainers(found);
+    const all = [...allContainers(found), ...leavingContainers(found)];
     // A node comes before a service with the same name.
     const named = name === undefined ? undefined : nodeNamed(all, name);
     const containers = named ? [named] : all.filter(({ service }) => name === undefined || service === name);

@@ -72,21 +72,25 @@ export class DockerVolumeStore implements VolumeStore {
     const lock = `rollcall.writer.${name}`;
     const options = {
       ...(access === 'write' && { name: lock }),
-      Image: await this.#anyImage(),
       Labels: { [VOLUME_LABEL]: name },
       HostConfig: { Mounts: [mount as Dockerode.MountSettings] },
     };
-    return await this.#attempt(`access the volume ${name}`, async () => {
+    const inTurn = async (Image: string) => {
       const deadline = systemClock.now() + 3 * TURN_MS;
       for (;;) {
         try {
-          return await withUnstartedContainer(this.#docker, options, (each) => use(filesIn(each)));
+          return await withUnstartedContainer(this.#docker, { ...options, Image }, (each) =>
+            use(filesIn(each)),
+          );
         } catch (error) {
           if (statusOf(error) !== 409 || systemClock.now() > deadline) throw error;
           await this.#awaitTurn(lock);
         }
       }
-    });
+    };
+    return await this.#withAnyImage((image) =>
+      this.#attempt(`access the volume ${name}`, () => inTurn(image)),
+    );
   }
 
   async #awaitTurn(lock: string): Promise<void> {
