@@ -1,5 +1,5 @@
 import { Stage, type TestContainer, until } from '@rollcall/testkit';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ClusterUnderTest, imageWith, lostDuring } from './cluster-under-test.ts';
 
 /** A web server without any part of Rollcall that responds with its host name, as the demo app does. */
@@ -133,6 +133,66 @@ it('a sidecar that cannot be started leaves the container as it was', async () =
   expect(code).toBe(1);
   expect(stderr).toContain('/absent');
   expect(await networks()).toEqual(['bridge']);
+});
+
+describe('--dry-run', () => {
+  async function state() {
+    const filters = { label: [`rollcall.cluster=${cluster.name}`] };
+    const [containers, { nodes }, ...others] = await Promise.all([
+      stage.docker.listContainers({ all: true, filters }),
+      cluster.ps(),
+      cluster.succeed('releases', '--json'),
+      cluster.leftovers().then((names) => names.sort()),
+      networks(),
+    ]);
+    const drained = nodes.filter(({ phase }) => phase?.startsWith('drain')).map(({ node }) => node);
+    return [containers.map(({ Id, State }) => `${Id} ${State}`).sort(), drained, ...others];
+  }
+
+  async function wordsOf(line: string): Promise<[string, ...string[]]> {
+    const [command = '', ...rest] = line
+      .replace('SHOP', shop)
+      .replace('NODE', await webNode())
+      .split(' ');
+    return [command, ...rest];
+  }
+
+  async function planOf(line: string): Promise<string> {
+    const before = await state();
+    const plan = await cluster.succeed(...(await wordsOf(`${line} --dry-run`)));
+    expect(await state()).toEqual(before);
+    expect(plan).toMatch(new RegExp(`^Plan for ${cluster.name} at .+:\n(  .+\n)+$`));
+    return plan;
+  }
+
+  it.each([
+    ['up --env TZ=UTC', /replace +web .*environment: TZ/],
+    ['deploy shop.invalid/absent:2', /pull shop.invalid\/absent:2\n +replace +web /],
+    ['rollback', /replace +web .*ROLLCALL_WEIGHT/],
+    ['restart', /(replace|restart) +web /],
+    ['down --service web', /remove +web /],
+    ['down --volumes', /remove +ha .*remove +web .*network/s],
+  ])('of `%s` prints its plan and changes nothing', async (line, expected) => {
+    expect(await planOf(line)).toMatch(expected);
+  });
+
+  it.each([
+    ['scale 2', /scale +web +1 -> 2 nodes/],
+    ['upgrade', /No changes/],
+    ['add SHOP --port 8000 --name shop', /connect .*create +shop /s],
+    ['remove shop', /remove +shop /],
+    ['drain NODE', / drain +s\d/],
+    ['drain NODE --undo', /undrain +s\d/],
+    ['maintenance web', /web +maintenance mode on/],
+    ['maintenance web --undo', /web +maintenance mode off/],
+  ])('of `%s` changes nothing, and the real run prints the same plan', async (line, expected) => {
+    const plan = await planOf(line);
+    expect(plan).toMatch(expected);
+    const { code, stdout, stderr } = await cluster.run(...(await wordsOf(line)));
+    expect(code, stderr).toBe(0);
+    expect(stderr).toContain(plan);
+    expect(stdout).not.toContain('Plan for');
+  });
 });
 
 it('down removes the sidecars, and leaves the container', async () => {

@@ -124,7 +124,6 @@ describe('wrong usage exits with 2 and refers to the help', () => {
     [['deploy'], 'IMAGE is missing'],
     [['deploy', 'my-app', 'shop'], '`deploy` does not take "shop"; did you mean --service shop?'],
     [['deploy', 'my-app', '--file', 'compose.yaml'], '--file has no effect'],
-    [['deploy', 'my-app', '--dry-run'], '--dry-run cannot be used with an IMAGE'],
     [['deploy', '--compose', '--service', 'shop'], '--service cannot be used with --compose'],
     [['deploy', '--compose', '--at-a-time', '2'], '--at-a-time cannot be used with --compose'],
     [['up', '--http'], '--http requires a value'],

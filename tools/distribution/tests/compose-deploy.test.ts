@@ -34,8 +34,22 @@ function project(version: number, { migration = 'echo migrated', webapp = {}, db
   };
 }
 
+let plan: string;
+
+test('--dry-run prints the plan, and leaves no container behind', async () => {
+  const containers = () =>
+    composition.compose('ps', '--all', '--quiet').then((ids) => ids.split('\n').sort());
+  const before = await containers();
+  const output = await composition.deployWith(project(1), '--dry-run');
+  plan = output.slice(output.indexOf('Plan for'));
+  expect(plan).toMatch(/start +db .*run +migrate .*replace +webapp +1 node/s);
+  expect(output).not.toContain('Warning');
+  expect(await containers()).toEqual(before);
+});
+
 test('a job under depends_on runs before the new nodes start, and is no problem afterwards', async () => {
   const output = await composition.deployWith(project(1));
+  expect(output).toContain(plan);
   expect(output).toMatch(/db +healthy.*migrate +completed.*webapp-2 +started.*webapp: 1 node, replaced/s);
   expect(output).not.toContain('Warning');
   expect(await composition.compose('logs', 'migrate')).toContain('migrated');

@@ -49,13 +49,14 @@ export class Composition {
   }
 
   /** Changes the compose file, and runs `rollcall deploy --compose`. @returns its stdout and stderr */
-  async deployWith(changes: Changes): Promise<string> {
+  async deployWith(changes: Changes, ...options: string[]): Promise<string> {
     const { define, files, rollcallWithProgress } = this.#programs;
     await define({}, changes);
     return await rollcallWithProgress(
       'deploy',
       '--compose',
       ...files,
+      ...options,
       '--watch',
       '1',
       '--ready-limit',

@@ -1,14 +1,10 @@
-import { type Cluster, readCluster } from '../cluster/cluster.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import { requireBalancer, requireCluster } from '../cluster/lookup.ts';
 import { readBalancers, readStatuses } from '../cluster/node-status.ts';
-import { createContext } from '../deploy/context.ts';
 import { findApp, nodeNameOf, requireOwnNetwork } from '../deploy/desired/app.ts';
 import { sidecarSpec } from '../deploy/desired/sidecar.ts';
+import { appSidecars } from '../deploy/execute/networks.ts';
 import { notReady } from '../deploy/readiness/not-ready.ts';
-import { remove } from '../deploy/reconcile/lifecycle.ts';
-import { apply, requireFreeNames } from '../deploy/reconcile/reconcile.ts';
-import { appSidecars } from '../deploy/reconcile/sidecars.ts';
-import type { Step } from '../deploy/reconcile/steps.ts';
 import { requireNodeImage } from '../images/require-image.ts';
 import { withEqualImage } from '../images/retention/equal-images.ts';
 import { type DesiredContainer, type FoundContainer, isLive } from '../model/container.ts';
@@ -18,9 +14,11 @@ import { clusterContainers, clusterNames } from '../model/labels.ts';
 import { DEFAULT_SERVICE } from '../model/service-variables.ts';
 import { resultText } from '../output/result-text.ts';
 import { createPaint } from '../output/text.ts';
+import { change } from './change.ts';
 import { openCluster, requireSingleHost } from './open-cluster.ts';
 import {
   clusterOptions,
+  dryRun,
   env,
   envRemoval,
   image,
@@ -76,6 +74,7 @@ export const add = defineCommand({
       image: image({ description: 'Image of the sidecar', defaultText: SIDECAR_IMAGE }),
     }),
     'ready-limit': readyTimeout,
+    'dry-run': dryRun,
     ...clusterOptions,
   },
   examples: [
@@ -89,9 +88,9 @@ export const add = defineCommand({
   ],
   locks: true,
   async run(values, host) {
-    const orchestrator = await openCluster(values, host);
-    requireSingleHost(orchestrator, 'add');
-    const found = await requireCluster(await orchestrator.read());
+    const driver = await openCluster(values, host);
+    requireSingleHost(driver, 'add');
+    const found = await requireCluster(await driver.read());
     requireBalancer(found);
     const { engine, all, containers, name } = found;
     const app = findApp(values.container, all);
@@ -120,21 +119,9 @@ export const add = defineCommand({
       imageId: await requireNodeImage(engine, imageName, host),
     };
     const isUnchanged = old !== undefined && isConnected && (await isUpToDate(old, desired, found));
-    if (!isUnchanged) {
-      const step: Step = { do: 'start', create: [desired], start: [] };
-      requireFreeNames([step], await engine.network(name), found);
-      const context = await createContext(found, host, values);
-      if (!isConnected) await engine.connect(name, app.id);
-      try {
-        if (old) await remove(old, 'replaced', context);
-        await apply([step], context);
-      } catch (error) {
-        // The original error is more useful than a failure of this cleanup.
-        if (!isConnected) await disconnectUnlessAdded(app.name, app.id, found).catch(() => undefined);
-        throw error;
-      }
-    }
-    const overview = await orchestrator.status();
+    const traffic = isUnchanged ? {} : { added: { app, isConnected, sidecar: desired, old } };
+    if (!(await change({ driver, cluster: found, desired: { traffic } }, values, host))) return;
+    const overview = await driver.status();
     const result = isUnchanged ? ' (no changes)' : '';
     const headline = `${node} is in rotation: port ${spec.env['ROLLCALL_PORT']} of ${app.name}${result}`;
     const next = ['ps', `remove ${node}`];
@@ -171,10 +158,4 @@ async function isUpToDate(
   if (differences(await withEqualImage(old, desired.imageId, engine), desired).length > 0) return false;
   const own = await readStatuses(engine, [old]);
   return notReady([old], await readBalancers(engine, containers), own).length === 0;
-}
-
-/** Only a sidecar's label records that `add` connected the app. Without one, the app would block `down`. */
-async function disconnectUnlessAdded(app: string, id: string, found: Cluster): Promise<void> {
-  const { containers, engine, name } = await readCluster(found);
-  if (appSidecars(app, containers).length === 0) await engine.disconnect(name, id);
 }

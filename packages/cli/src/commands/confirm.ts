@@ -6,6 +6,7 @@ import type { Readable } from 'node:stream';
 import type { Cluster } from '../cluster/cluster.ts';
 import { Checkout } from '../deploy/app/checkout.ts';
 import type { ClusterLocation } from '../deploy/app/locate.ts';
+import type { CheckedPlan } from '../deploy/plan/checked-plan.ts';
 import type { History } from '../deploy/releases/history.ts';
 import type { Risk } from '../deploy/risks/risk.ts';
 import { readOwnership, takeoverRisk } from '../deploy/risks/source.ts';
@@ -25,7 +26,7 @@ export interface Guard {
   readonly isProtected: boolean;
   readonly yes: boolean;
   /** The plan on stdout already shows the risks. */
-  readonly isInPlan?: true;
+  readonly isInPlan?: boolean;
 }
 
 /**
@@ -101,16 +102,17 @@ async function readLine(input: Readable, signal: AbortSignal): Promise<string | 
   }
 }
 
-/** Like `confirm`, for a command that only takes its cluster from the app file, which may be another repository's. */
-export async function confirmAt(
+/** The protection and the risks of a command that only takes its cluster from the app file, which may be another repository's. */
+export function guardAt(
   location: ClusterLocation,
-  risks: readonly Risk[],
-  { history, ...guard }: Omit<Guard, 'isProtected'> & { readonly history: History },
-  host: PromptHost,
-): Promise<void> {
-  const checkout = location.directory === undefined ? undefined : await Checkout.read(location.directory);
-  const isForeign = (await readOwnership(checkout, history)) === 'foreign';
-  const takeover = isForeign ? [takeoverRisk(location.name, history.app.repository, checkout)] : [];
-  const isProtected = location.isProtected === true || history.app.isProtected;
-  await confirm([...takeover, ...risks], { ...guard, isProtected }, host);
+  history: History,
+  ownRisks: (plan: CheckedPlan) => Promise<Risk[]>,
+) {
+  const risks = async (plan: CheckedPlan) => {
+    const checkout = location.directory === undefined ? undefined : await Checkout.read(location.directory);
+    const isForeign = (await readOwnership(checkout, history)) === 'foreign';
+    const takeover = isForeign ? [takeoverRisk(location.name, history.app.repository, checkout)] : [];
+    return [...takeover, ...(await ownRisks(plan))];
+  };
+  return { risks, isProtected: location.isProtected === true || history.app.isProtected };
 }

@@ -1,9 +1,10 @@
 import { findTemplate, requireBalancer, requireCluster } from '../cluster/lookup.ts';
 import { Project } from '../deploy/app/file/project.ts';
 import { locateCluster } from '../deploy/app/locate.ts';
-import { type ComposeDeploy, deployComposed } from '../deploy/compose/deploy.ts';
-import { applyAsRelease } from '../deploy/releases/apply.ts';
+import { deployer } from '../deploy/app/provenance.ts';
+import type { Workload } from '../deploy/plan/workload.ts';
 import { History } from '../deploy/releases/history.ts';
+import { asRelease } from '../deploy/releases/transaction.ts';
 import { nodeRisks } from '../deploy/risks/services.ts';
 import type { Engine } from '../engine/engine.ts';
 import { warnIfUpgradeDue } from '../images/running-builds.ts';
@@ -12,9 +13,11 @@ import { type FoundContainer, isLive } from '../model/container.ts';
 import { counted } from '../model/counted.ts';
 import { CliError } from '../model/errors.ts';
 import { msg, suggest } from '../model/message.ts';
-import { currentPrefix, groupBySlot, serviceNodes } from '../model/nodes.ts';
+import { groupBySlot, serviceNodes } from '../model/nodes.ts';
 import { DEFAULT_SERVICE } from '../model/service-variables.ts';
-import { confirm, confirmAt } from './confirm.ts';
+import { change } from './change.ts';
+import { guardAt } from './confirm.ts';
+import { deployComposed } from './deploy-compose.ts';
 import { deployFile } from './deploy-file.ts';
 import { openClusterAt } from './open-cluster.ts';
 import {
@@ -83,55 +86,37 @@ export const deploy = defineCommand({
   locks: true,
   async run(values, host) {
     rejectConflictingOptions(values);
-    const { image: imageName, services, compose, file, cluster: project, order, ...limits } = values;
-    if (compose) {
-      const named = [imageName ?? [], services ?? []].flat();
-      const request: ComposeDeploy = {
-        services: named,
-        files: file,
-        project,
-        order,
-        limits,
-        confirm: (risks, cluster) => confirm(risks, { cluster, isProtected: false, yes: values.yes }, host),
-      };
-      host.stdout.write(await deployComposed(request, host));
-      return;
-    }
+    const { image: imageName, services = [], compose, file, order } = values;
+    if (compose) return await deployComposed([imageName ?? [], services].flat(), values, host);
     const { service = DEFAULT_SERVICE, 'at-a-time': atATime } = values;
     if (imageName === undefined) return await deployFile(await requireProject(values, host), values, host);
     const location = await locateCluster({ cluster: values.cluster, files: file }, host);
-    const orchestrator = await openClusterAt(location, host);
-    const found = await orchestrator.read();
+    const driver = await openClusterAt(location, host);
+    const found = await driver.read();
     await rejectServiceAsImage(imageName, service, location.services, found.engine);
     await requireCluster(found);
     requireBalancer(found);
     const { spec } = findTemplate(found, service);
     const { engine, containers } = found;
     const count = activeSlots(serviceNodes(containers, service));
-    const desired = {
+    const workload: Workload = {
       service,
+      role: 'backend',
       count,
-      prefix: currentPrefix(containers, service),
       spec: { ...spec, image: imageName },
       imageId: await nodeImage(engine, { ...spec, image: imageName }, host),
-      replace: true,
-      atATime,
-      order,
+      dependsOn: [],
+      strategy: { order, atATime },
     };
     const state = { cluster: found, history: await History.read(found) };
-    const risks = await nodeRisks([desired], found, values);
-    await confirmAt(location, risks, { ...state, yes: values.yes }, host);
-    const isChanged = await applyAsRelease(
-      { services: [desired] },
-      state,
-      orchestrator,
-      limits,
-      host.progress,
-    );
+    const desired = await asRelease({ workloads: [workload] }, state, { author: deployer() }, host.progress);
+    const guard = guardAt(location, state.history, () => nodeRisks([workload], found, values));
+    const outcome = await change({ driver, cluster: found, desired, ...guard }, values, host);
+    if (!outcome) return;
     const nodes = counted(count, `${service} node`);
-    const verb = `${isChanged ? 'now' : 'already'} run${count === 1 ? 's' : ''}`;
+    const verb = `${outcome.isChanged ? 'now' : 'already'} run${count === 1 ? 's' : ''}`;
     host.stdout.write(`${nodes} ${verb} ${imageName}\n`);
-    await warnIfUpgradeDue(await orchestrator.read(), host);
+    await warnIfUpgradeDue(await driver.read(), host);
   },
 });
 
@@ -191,9 +176,6 @@ function rejectConflictingOptions(values: ValuesOf<typeof options>): void {
       'USAGE',
       '--at-a-time cannot be used with --compose, which replaces all nodes at once',
     );
-  }
-  if (values['dry-run'] && (compose || values.image !== undefined)) {
-    throw new CliError('USAGE', `--dry-run cannot be used with ${compose ? '--compose' : 'an IMAGE'}`);
   }
   if (!compose && extra !== undefined) {
     throw new CliError('USAGE', `\`deploy\` does not take "${extra}"; did you mean --service ${extra}?`);

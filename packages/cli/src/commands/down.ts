@@ -1,32 +1,25 @@
-import { allContainers, type Cluster, readCluster } from '../cluster/cluster.ts';
+import { allContainers, type Cluster } from '../cluster/cluster.ts';
 import { rejectComposeCluster } from '../cluster/compose-guard.ts';
 import { otherClusters } from '../cluster/lookup.ts';
 import { readOverview } from '../cluster/overview/read-overview.ts';
-import { clearPending, pendingRelease } from '../cluster/pending.ts';
+import { pendingRelease } from '../cluster/pending.ts';
 import { locateCluster } from '../deploy/app/locate.ts';
-import { removeOneOffs } from '../deploy/one-off/remove.ts';
-import type { Orchestrator } from '../deploy/orchestrator.ts';
-import { removeUnusedHolders } from '../deploy/ports/holders.ts';
-import { disconnectApps } from '../deploy/reconcile/sidecars.ts';
+import type { Teardown } from '../deploy/plan/teardown.ts';
+import type { ServiceKey } from '../deploy/plan/workload.ts';
 import { History } from '../deploy/releases/history.ts';
-import { writtenMounts } from '../deploy/risks/data.ts';
-import { downRisks, type Teardown } from '../deploy/risks/down.ts';
-import {
-  externalVolumes,
-  type KeptVolume,
-  keptVolumesText,
-  unusedVolumes,
-} from '../deploy/volumes/unused.ts';
+import { downRisks } from '../deploy/risks/down.ts';
+import { type KeptVolume, keptVolumesText } from '../deploy/volumes/unused.ts';
 import { certificatesVolume } from '../engine/create-options.ts';
 import type { Engine, EngineNetwork } from '../engine/engine.ts';
 import { didYouMean } from '../model/closest.ts';
 import { isLive } from '../model/container.ts';
-import { CliError } from '../model/errors.ts';
 import { CLUSTER_LABEL, plainContainers } from '../model/labels.ts';
 import { ipv6NetworkName } from '../model/networks.ts';
-import { confirmAt } from './confirm.ts';
+import { pinsOf } from '../model/pins.ts';
+import { change } from './change.ts';
+import { guardAt } from './confirm.ts';
 import { openClusterAt } from './open-cluster.ts';
-import { clusterOptions, serviceName, yes } from './options/common-options.ts';
+import { clusterOptions, dryRun, serviceName, yes } from './options/common-options.ts';
 import { flag } from './options/options.ts';
 import { type CommandHost, defineCommand } from './parser/command.ts';
 
@@ -44,6 +37,7 @@ export const down = defineCommand({
   options: {
     service: serviceName({ description: 'Remove only this service' }),
     volumes: flag({ description: 'Also delete the named and anonymous volumes of the removed containers' }),
+    'dry-run': dryRun,
     yes,
     ...clusterOptions,
   },
@@ -56,77 +50,48 @@ export const down = defineCommand({
   async run(values, host) {
     const { service, volumes } = values;
     const location = await locateCluster({ cluster: values.cluster, files: values.file }, host);
-    const orchestrator = await openClusterAt(location, host);
-    const found = await orchestrator.read();
+    const driver = await openClusterAt(location, host);
+    const found = await driver.read();
     await rejectComposeCluster(found);
     const { name, engine } = found;
     const networks = await ownNetworks(engine, name);
-    if (allContainers(found).length === 0 && networks.length === 0 && pendingRelease(found) === undefined) {
+    const remains = [...allContainers(found), ...networks, ...pinsOf(found)];
+    if (remains.length === 0 && pendingRelease(found) === undefined) {
       host.stderr.write([`there is no cluster "${name}"`, ...otherClusters(found), ''].join('\n'));
       return;
     }
     const history = await History.read(found);
-    const teardown = { service, deletesVolumes: volumes, releases: history.releases.length };
-    const risks = downRisks(teardown, found);
-    await confirmAt(location, risks, { cluster: found, history, yes: values.yes }, host);
-    await recordLeftData(teardown, found, history);
-    if (!engine.isLocal) host.progress.print(`Removing ${service ?? name} at ${engine.host}\n`);
+    const plain = plainContainers(found).flatMap((each) => each.service ?? []);
+    const routed =
+      service === undefined ? [] : (await readOverview(found)).services.map((each) => each.service);
+    const obsolete: ServiceKey[] =
+      service === undefined ? [] : [{ service, role: plain.includes(service) ? 'plain' : 'backend' }];
+    const settled: SettledVolume[] = [];
+    const report = (...volume: SettledVolume) => settled.push(volume);
+    const teardown = { cluster: found, history, networks, service, deletesVolumes: volumes, report };
+    const guard = guardAt(location, history, async () => downRisks(teardown));
     try {
-      if (service === undefined) {
-        await orchestrator.swarm?.removeTasks(!volumes);
-        await removeContainers(await orchestrator.read(), host);
-        await history.discard();
-        await orchestrator.swarm?.removeKeys(!volumes);
-        // This comes last, because the next run finds an interrupted cluster by its network.
-        for (const network of networks) await removeNetwork(engine, network);
-        host.stdout.write(`${name} is down\n`);
-      } else await removeService(service, found, orchestrator, host);
+      if (
+        !(await change({ driver, cluster: found, desired: { obsolete, teardown }, ...guard }, values, host))
+      )
+        return;
+      if (service === undefined) host.stdout.write(`${name} is down\n`);
+      else reportService(service, [...routed, ...plain], found, host);
     } finally {
-      // This also runs after a failure, because the next run cannot find the volumes of removed containers.
-      await settleVolumes(found, volumes, host);
+      reportVolumes(settled, name, host);
     }
   },
 });
 
-async function removeContainers(found: Cluster, host: CommandHost): Promise<void> {
-  await removeOneOffs(found, host);
-  await stopAll(found, host);
-  await disconnectApps(found.containers, found);
-  await clearPending(found);
-}
+type SettledVolume = Parameters<Teardown['report']>;
 
-/** Lets the next deploy notice that a service does not return to its volumes. */
-async function recordLeftData(
-  { service: only, deletesVolumes }: Teardown,
-  found: Cluster,
-  history: History,
-): Promise<void> {
-  const removed = allContainers(found).filter(
-    ({ service, spec }) => spec?.isFromFile && !spec.isJob && (only === undefined || service === only),
-  );
-  const external = externalVolumes(removed);
-  const volumes = removed
-    .flatMap(({ service = '', ...container }) =>
-      writtenMounts([container]).map((mount) => ({ ...mount, service })),
-    )
-    .filter(({ type, source }) => type === 'volume' && (!deletesVolumes || external.includes(source)));
-  const { app } = history;
-  if (volumes.length > 0) await history.setApp({ ...app, left: [...(app.left ?? []), ...volumes] });
-}
-
-/** Lists or deletes the volumes of the removed containers. */
-async function settleVolumes(found: Cluster, shouldDelete: boolean, { stdout }: CommandHost): Promise<void> {
+function reportVolumes(settled: readonly SettledVolume[], cluster: string, { stdout }: CommandHost): void {
   const kept: KeptVolume[] = [];
-  const before = allContainers(found);
-  const external = externalVolumes(before);
-  for (const volume of unusedVolumes(before, allContainers(await readCluster(found)))) {
+  for (const [volume, outcome] of settled) {
     const { source } = volume;
-    if (shouldDelete && !external.includes(source)) {
-      const isGone = await found.engine.removeVolume(source);
-      stdout.write(
-        isGone ? `deleted the volume ${source}\n` : `kept the volume ${source}: another container uses it\n`,
-      );
-    } else if (source === certificatesVolume(found.name)) {
+    if (outcome === 'deleted') stdout.write(`deleted the volume ${source}\n`);
+    else if (outcome === 'in use') stdout.write(`kept the volume ${source}: another container uses it\n`);
+    else if (source === certificatesVolume(cluster)) {
       // A CA issues only a few certificates per host and week.
       stdout.write(
         `Certificates are kept in the volume ${source}. To delete them, run \`docker volume rm ${source}\`.\n`,
@@ -136,19 +101,13 @@ async function settleVolumes(found: Cluster, shouldDelete: boolean, { stdout }: 
   stdout.write(keptVolumesText(kept));
 }
 
-async function removeService(
+/** @param services those that the cluster had before */
+function reportService(
   service: string,
-  found: Cluster,
-  orchestrator: Orchestrator,
+  services: readonly string[],
+  { name, containers }: Cluster,
   host: CommandHost,
-): Promise<void> {
-  const { name, containers } = found;
-  const plain = plainContainers(found).flatMap((each) => each.service ?? []);
-  const services = [...(await readOverview(found)).services.map((each) => each.service), ...plain];
-  await orchestrator.removeService(
-    { service, role: plain.includes(service) ? 'plain' : 'backend' },
-    'service removed',
-  );
+): void {
   for (const { node } of containers.filter((each) => each.role === 'balancer' && !isLive(each))) {
     host.progress.warn(
       `${node} is not running and may keep the routes of ${service}. Run this again once it is up.`,
@@ -165,32 +124,4 @@ async function removeService(
 async function ownNetworks(engine: Engine, cluster: string): Promise<EngineNetwork[]> {
   const found = await Promise.all([ipv6NetworkName(cluster), cluster].map((name) => engine.network(name)));
   return found.flatMap((network) => (network?.labels[CLUSTER_LABEL] === cluster ? [network] : []));
-}
-
-/** Balancers stop first, so that requests in flight complete while the nodes still respond. Databases stop last. */
-async function stopAll(found: Cluster, { progress }: CommandHost): Promise<void> {
-  const { name, engine } = found;
-  for (const role of ['balancer', 'backend', 'plain']) {
-    const members = allContainers(found).filter((each) => each.role === role);
-    if (members.length > 0) progress.waiting(`${members.map(({ node }) => node).join(', ')} to stop`);
-    await Promise.all(
-      members.map(async ({ id, node }) => {
-        await engine.stop(id);
-        await engine.remove(id);
-        progress.done(node, 'stopped and removed');
-      }),
-    );
-    if (role === 'balancer') await removeUnusedHolders({ name, engine, read: () => readCluster(found) });
-  }
-}
-
-async function removeNetwork(engine: Engine, { id, name }: EngineNetwork): Promise<void> {
-  const users = await engine.networkUsers(id);
-  if (users.length > 0) {
-    const problem = `the network "${name}" is still in use by ${users.join(', ')}`;
-    throw new CliError('NETWORK_IN_USE', problem, {
-      advice: 'Rollcall only stops containers that it started. Stop the others, then run this command again.',
-    });
-  }
-  await engine.removeNetwork(id);
 }

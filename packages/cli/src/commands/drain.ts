@@ -2,13 +2,14 @@ import { allContainers } from '../cluster/cluster.ts';
 import { findNode } from '../cluster/lookup.ts';
 import { startCommand } from '../cluster/overview/problem.ts';
 import { requireAnyNodes } from '../cluster/unmanaged.ts';
-import type { RolloutOptions } from '../deploy/context.ts';
+import type { DrainResult } from '../deploy/drain.ts';
 import { displayName, type FoundContainer, isLive } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
 import { msg, suggest, type Text } from '../model/message.ts';
 import { drainText } from '../output/drain-text.ts';
+import { type ChangeOptions, change } from './change.ts';
 import { openCluster } from './open-cluster.ts';
-import { clusterOptions, node, readyTimeout, target } from './options/common-options.ts';
+import { clusterOptions, dryRun, node, readyTimeout, target } from './options/common-options.ts';
 import { flag, type ValuesOf } from './options/options.ts';
 import { type CommandHost, defineCommand } from './parser/command.ts';
 
@@ -26,6 +27,7 @@ export const drain = defineCommand({
     host: target({ description: 'Name of a host to drain instead of a node' }),
     undo: flag({ description: 'Put the node back into rotation, or use the host again' }),
     'ready-limit': readyTimeout,
+    'dry-run': dryRun,
     ...clusterOptions,
   },
   examples: [
@@ -39,30 +41,30 @@ export const drain = defineCommand({
     if (hostName !== undefined && nodeName === undefined) return await drainHost(hostName, values, host);
     if (nodeName === undefined) throw new CliError('USAGE', 'NODE is missing');
     if (hostName !== undefined) throw new CliError('USAGE', 'NODE cannot be used with --host');
-    const orchestrator = await openCluster(values, host);
-    const container = findNode(await requireAnyNodes(await orchestrator.read()), nodeName);
+    const driver = await openCluster(values, host);
+    const cluster = await driver.read();
+    const container = findNode(await requireAnyNodes(cluster), nodeName);
     requireDrainable(container);
     const title = displayName(container);
-    if (undo) {
-      await orchestrator.undrain(container, values);
-      host.stdout.write(`${title} is in rotation\n`);
-    } else {
-      host.stdout.write(`${drainText(title, await orchestrator.drain(container))}\n`);
-      host.stderr.write(host.render(undoHint(title)));
-    }
+    const report = (result: DrainResult) => host.stdout.write(`${drainText(title, result)}\n`);
+    const traffic = undo ? { undrained: container } : { drained: { node: container, report } };
+    if (!(await change({ driver, cluster, desired: { traffic } }, values, host))) return;
+    if (undo) host.stdout.write(`${title} is in rotation\n`);
+    else host.stderr.write(host.render(undoHint(title)));
   },
 });
 
 async function drainHost(
   name: string,
-  values: ValuesOf<typeof clusterOptions> & RolloutOptions & { readonly undo: boolean },
+  values: ValuesOf<typeof clusterOptions> & ChangeOptions & { readonly undo: boolean },
   host: CommandHost,
 ): Promise<void> {
-  const orchestrator = await openCluster(values, host);
-  if (!orchestrator.swarm) throw new CliError('USAGE', '--host requires a cluster on a Swarm');
-  await orchestrator.swarm.setHostDrained(name, !values.undo, values);
+  const driver = await openCluster(values, host);
+  if (!driver.hosts) throw new CliError('USAGE', '--host requires a cluster on several hosts');
+  const desired = { drainedHost: { name, isDrained: !values.undo } };
+  if (!(await change({ driver, cluster: await driver.read(), desired }, values, host))) return;
   if (values.undo) return void host.stdout.write(`${name} accepts nodes again\n`);
-  const remaining = allContainers(await orchestrator.read())
+  const remaining = allContainers(await driver.read())
     .filter((each) => each.host?.toLowerCase() === name.toLowerCase() && isLive(each))
     .map(({ node }) => node);
   host.stdout.write(

@@ -1,11 +1,9 @@
 import { findNode, requireCluster } from '../cluster/lookup.ts';
-import { createContext } from '../deploy/context.ts';
-import { remove as removeContainer } from '../deploy/reconcile/lifecycle.ts';
-import { disconnectApps } from '../deploy/reconcile/sidecars.ts';
 import { CliError } from '../model/errors.ts';
 import { msg, suggest } from '../model/message.ts';
+import { change } from './change.ts';
 import { openCluster } from './open-cluster.ts';
-import { clusterOptions, node } from './options/common-options.ts';
+import { clusterOptions, dryRun, node } from './options/common-options.ts';
 import { required } from './options/options.ts';
 import { defineCommand } from './parser/command.ts';
 
@@ -16,12 +14,13 @@ export const remove = defineCommand({
     "The container's sidecar is drained and removed, so no request is lost. The container itself keeps " +
       'running, as it did before `rollcall add`.',
   ],
-  options: { node: required(node), ...clusterOptions },
+  options: { node: required(node), 'dry-run': dryRun, ...clusterOptions },
   examples: [['Stop sending requests to the container shop', 'rollcall remove shop']],
   locks: true,
   async run(values, host) {
     const { node } = values;
-    const found = await requireCluster(await (await openCluster(values, host)).read());
+    const driver = await openCluster(values, host);
+    const found = await requireCluster(await driver.read());
     const sidecar = findNode(found, node);
     const app = sidecar.spec?.app;
     if (!app) {
@@ -29,8 +28,8 @@ export const remove = defineCommand({
         advice: msg`Use ${suggest('scale N')} to remove nodes, or ${suggest('up --balancers N')} to remove balancers.`,
       });
     }
-    await removeContainer(sidecar, 'app removed from the cluster', await createContext(found, host));
-    await disconnectApps([sidecar], found);
+    const desired = { traffic: { removed: sidecar } };
+    if (!(await change({ driver, cluster: found, desired }, values, host))) return;
     host.stdout.write(`${node} was removed from the cluster; the container ${app.name} is unchanged\n`);
   },
 });

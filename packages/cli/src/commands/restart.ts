@@ -1,8 +1,9 @@
 import { requireBalancer, requireCluster } from '../cluster/lookup.ts';
-import { selectTargets } from '../deploy/restart/targets.ts';
+import { selectTargets } from '../deploy/desired/restart-targets.ts';
 import { isScalable } from '../model/container.ts';
+import { change } from './change.ts';
 import { openCluster } from './open-cluster.ts';
-import { clusterOptions, rolloutOptions, target } from './options/common-options.ts';
+import { clusterOptions, dryRun, rolloutOptions, target } from './options/common-options.ts';
 import { defineCommand } from './parser/command.ts';
 
 export const restart = defineCommand({
@@ -17,6 +18,7 @@ export const restart = defineCommand({
   options: {
     target: target({ description: 'Name of a service or a node; omit it to restart all services' }),
     ...rolloutOptions,
+    'dry-run': dryRun,
     ...clusterOptions,
   },
   examples: [
@@ -26,13 +28,13 @@ export const restart = defineCommand({
   ],
   locks: true,
   async run(values, host) {
-    const pacing = { atATime: values['at-a-time'], order: values.order };
-    const orchestrator = await openCluster(values, host);
-    const found = await requireCluster(await orchestrator.read());
+    const strategy = { atATime: values['at-a-time'], order: values.order };
+    const driver = await openCluster(values, host);
+    const found = await requireCluster(await driver.read());
     const targets = selectTargets(found, values.target);
     if (targets.some(isScalable)) requireBalancer(found);
-    await orchestrator.finishJobs(found);
-    await orchestrator.restart(targets, found, { ...values, ...pacing });
+    const desired = { restart: { containers: targets, strategy } };
+    if (!(await change({ driver, cluster: found, desired }, values, host))) return;
     host.stdout.write(`${values.target ?? found.name} was restarted\n`);
   },
 });

@@ -1,18 +1,16 @@
 import type { Cluster } from '../cluster/cluster.ts';
 import { requireBalancer, requireCluster } from '../cluster/lookup.ts';
-import { clearPending, markPending, pendingRelease } from '../cluster/pending.ts';
 import { locateCluster } from '../deploy/app/locate.ts';
-import { convergeOrRestore } from '../deploy/releases/all-or-nothing.ts';
 import { History } from '../deploy/releases/history.ts';
 import type { Release } from '../deploy/releases/release.ts';
-import { planRestoration } from '../deploy/releases/restore.ts';
+import { defaultRelease } from '../deploy/releases/restore.ts';
+import { rollbackTo } from '../deploy/releases/transaction.ts';
 import { rollbackRisks } from '../deploy/risks/deploy.ts';
 import { warnIfUpgradeDue } from '../images/running-builds.ts';
 import { CliError } from '../model/errors.ts';
 import { msg, suggest } from '../model/message.ts';
-import { risksText, rollbackPlanText } from '../output/plan-text.ts';
-import { createPaint } from '../output/text.ts';
-import { confirmAt } from './confirm.ts';
+import { change } from './change.ts';
+import { guardAt } from './confirm.ts';
 import { openClusterAt } from './open-cluster.ts';
 import { clusterOptions, dryRun, rolloutOptions, yes } from './options/common-options.ts';
 import { single } from './options/options.ts';
@@ -48,39 +46,18 @@ export const rollback = defineCommand({
   async run(values, host) {
     const { stdout, progress } = host;
     const location = await locateCluster({ cluster: values.cluster, files: values.file }, host);
-    const orchestrator = await openClusterAt(location, host);
-    const found = await requireCluster(await orchestrator.read());
+    const driver = await openClusterAt(location, host);
+    const found = await requireCluster(await driver.read());
     requireBalancer(found);
     const history = await History.read(found);
-    const { current } = history;
     const release = await chooseRelease(values.release, history, found);
-    const restoration = await planRestoration(release, found);
-    const heading = `Plan for ${found.name} at ${found.engine.host}, from release ${release.number}:`;
-    const risks = await rollbackRisks(restoration, release.number, found);
-    const paint = createPaint(stdout);
-    stdout.write(rollbackPlanText(heading, restoration, paint) + risksText(risks, paint));
-    for (const note of restoration.notes) progress.warn(note);
-    if (values['dry-run']) return;
-    await confirmAt(location, risks, { cluster: found, history, yes: values.yes, isInPlan: true }, host);
-    // This comes first, so that the same command resumes an interrupted rollback.
-    await markPending(found, release.number);
-    await history.setCurrent(release);
-    try {
-      await convergeOrRestore(
-        restoration,
-        current === release ? undefined : current,
-        orchestrator,
-        values,
-        host,
-      );
-    } catch (error) {
-      if (current && error instanceof CliError && error.code !== 'ENGINE_ABSENT')
-        await history.setCurrent(current);
-      throw error;
-    }
-    await clearPending(found);
+    const desired = await rollbackTo(release, { cluster: found, history });
+    for (const note of desired.notes) progress.warn(note);
+    const guard = guardAt(location, history, (plan) => rollbackRisks(plan, release.number, found));
+    const source = `release ${release.number}`;
+    if (!(await change({ driver, cluster: found, desired, source, ...guard }, values, host))) return;
     stdout.write(`${found.name} runs release ${release.number}\n`);
-    await warnIfUpgradeDue(await orchestrator.read(), host);
+    await warnIfUpgradeDue(await driver.read(), host);
   },
 });
 
@@ -100,12 +77,4 @@ async function chooseRelease(
         ? msg`Releases: ${releases.map(({ number }) => number).join(', ')}. See ${suggest('releases')}.`
         : [],
   });
-}
-
-/** If an interrupted command has left the cluster in another state, the current release is the one to return to. */
-async function defaultRelease(current: Release, cluster: Cluster): Promise<number | undefined> {
-  if (pendingRelease(cluster) === current.number) return current.number;
-  // `rollcall up` and Rollcall 0.1 do not mark their changes.
-  const { changes } = await planRestoration(current, cluster);
-  return changes.every(({ action }) => action === 'start') ? current.previous : current.number;
 }

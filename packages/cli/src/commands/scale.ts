@@ -1,15 +1,16 @@
 import { findTemplate, requireBalancer, requireCluster } from '../cluster/lookup.ts';
 import { locateCluster } from '../deploy/app/locate.ts';
+import type { Workload } from '../deploy/plan/workload.ts';
 import { History } from '../deploy/releases/history.ts';
 import { nodeRisks } from '../deploy/risks/services.ts';
 import { counted } from '../model/counted.ts';
 import { MAX_NODES } from '../model/defaults.ts';
 import { msg, suggest, type Text } from '../model/message.ts';
-import { currentPrefix } from '../model/nodes.ts';
 import { DEFAULT_SERVICE } from '../model/service-variables.ts';
-import { confirmAt } from './confirm.ts';
+import { change } from './change.ts';
+import { guardAt } from './confirm.ts';
 import { openClusterAt } from './open-cluster.ts';
-import { clusterOptions, readyTimeout, serviceName, yes } from './options/common-options.ts';
+import { clusterOptions, dryRun, readyTimeout, serviceName, yes } from './options/common-options.ts';
 import { integer, required } from './options/options.ts';
 import { defineCommand } from './parser/command.ts';
 
@@ -27,6 +28,7 @@ export const scale = defineCommand({
     nodes: required(integer({ description: 'Number of nodes', min: 0, max: MAX_NODES, hint: serviceHint })),
     service: serviceName({ description: 'Service to scale', fallback: DEFAULT_SERVICE }),
     'ready-limit': readyTimeout,
+    'dry-run': dryRun,
     yes,
     ...clusterOptions,
   },
@@ -39,18 +41,29 @@ export const scale = defineCommand({
   async run(values, host) {
     const { nodes: count, service } = values;
     const location = await locateCluster({ cluster: values.cluster, files: values.file }, host);
-    const orchestrator = await openClusterAt(location, host);
-    const found = await requireCluster(await orchestrator.read());
+    const driver = await openClusterAt(location, host);
+    const found = await requireCluster(await driver.read());
     requireBalancer(found);
     const { spec, imageId } = findTemplate(found, service);
-    const prefix = currentPrefix(found.containers, service);
-    const desired = { service, count, prefix, spec, imageId, replace: false };
+    const workload: Workload = {
+      service,
+      role: 'backend',
+      count,
+      spec,
+      imageId,
+      dependsOn: [],
+      keepsOutdated: true,
+    };
     // New nodes run the template's image, even if its name has moved to another build.
-    const copy = { ...desired, spec: { ...spec, image: imageId } };
-    const [risks, history] = await Promise.all([nodeRisks([copy], found, values), History.read(found)]);
-    await confirmAt(location, risks, { cluster: found, history, yes: values.yes }, host);
-    const isChanged = await orchestrator.apply({ services: [desired] }, found, values);
-    const verb = isChanged ? 'now has' : 'has';
+    const copy = { ...workload, spec: { ...spec, image: imageId } };
+    const guard = guardAt(location, await History.read(found), () => nodeRisks([copy], found, values));
+    const outcome = await change(
+      { driver, cluster: found, desired: { workloads: [workload] }, ...guard },
+      values,
+      host,
+    );
+    if (!outcome) return;
+    const verb = outcome.isChanged ? 'now has' : 'has';
     host.stdout.write(`${found.name} ${verb} ${counted(count, `${service} node`)}\n`);
     if (spec.isFromFile) {
       host.progress.warn(

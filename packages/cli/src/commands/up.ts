@@ -2,14 +2,15 @@ import { clientAddressWarnings } from '../cluster/client-addresses.ts';
 import { rejectComposeCluster } from '../cluster/compose-guard.ts';
 import { givenSecrets } from '../cluster/secrets.ts';
 import { locateCluster } from '../deploy/app/locate.ts';
+import { deployer } from '../deploy/app/provenance.ts';
 import { desiredBalancers } from '../deploy/desired/balancers.ts';
 import { givenVariables } from '../deploy/desired/env-file.ts';
 import { requireFreeRoute } from '../deploy/desired/free-route.ts';
 import { affectedServices, DEFAULT_NODES, desiredNodes } from '../deploy/desired/nodes.ts';
 import { withSettings } from '../deploy/desired/service-settings.ts';
-import type { DesiredNodes } from '../deploy/reconcile/plan-nodes.ts';
-import { applyAsRelease } from '../deploy/releases/apply.ts';
+import type { Workload } from '../deploy/plan/workload.ts';
 import { History } from '../deploy/releases/history.ts';
+import { asRelease } from '../deploy/releases/transaction.ts';
 import { nodeRisks } from '../deploy/risks/services.ts';
 import { isDatabase, readStorage } from '../deploy/volumes/stateful.ts';
 import { nodeImage } from '../images/wrap/node-image.ts';
@@ -22,11 +23,13 @@ import { serviceNodes } from '../model/nodes.ts';
 import { DEFAULT_SERVICE } from '../model/service-variables.ts';
 import { resultText } from '../output/result-text.ts';
 import { createPaint } from '../output/text.ts';
-import { confirmAt } from './confirm.ts';
+import { change } from './change.ts';
+import { guardAt } from './confirm.ts';
 import { openClusterAt, requireSingleHost } from './open-cluster.ts';
 import { balancerOptions, portOptions } from './options/balancer-options.ts';
 import {
   clusterOptions,
+  dryRun,
   env,
   envRemoval,
   image,
@@ -79,6 +82,7 @@ export const up = defineCommand({
     ...group('Container options', { env, 'env-rm': envRemoval, ...runOptions }),
     ...group('Balancer options', balancerOptions),
     ...group('Rollout options', { ...rolloutOptions, 'renew-anon-volumes': renewAnonVolumes }),
+    'dry-run': dryRun,
     yes,
     ...clusterOptions,
   },
@@ -110,9 +114,9 @@ export const up = defineCommand({
   locks: true,
   async run(values, host) {
     const location = await locateCluster({ cluster: values.cluster, files: values.file }, host);
-    const orchestrator = await openClusterAt(location, host);
-    requireSingleHost(orchestrator, 'up');
-    const found = await orchestrator.read();
+    const driver = await openClusterAt(location, host);
+    requireSingleHost(driver, 'up');
+    const found = await driver.read();
     if (location.isFromFile && values.cluster === undefined && found.containers.length === 0) {
       throw new CliError('USAGE', `a Compose file describes the cluster "${found.name}"`, {
         advice: msg`Start it with ${suggest('deploy')}. To start another cluster, name it with --cluster.`,
@@ -134,7 +138,7 @@ export const up = defineCommand({
       secrets: secrets?.versions,
     };
     const services = await Promise.all(
-      affectedServices(values.service, options, containers).map(async (service): Promise<DesiredNodes> => {
+      affectedServices(values.service, options, containers).map(async (service): Promise<Workload> => {
         const desired = desiredNodes(service, options, containers);
         const { image } = desired.spec;
         const imageId = await nodeImage(engine, desired.spec, host);
@@ -146,37 +150,32 @@ export const up = defineCommand({
         return {
           ...desired,
           count: count === undefined && isNew && isDatabase(storage) ? 1 : desired.count,
-          order: values.order,
           spec: { ...desired.spec, env },
           imageId,
-          replace: true,
-          atATime: values['at-a-time'],
+          role: 'backend',
+          dependsOn: [],
+          strategy: { order: values.order, atATime: values['at-a-time'] },
         };
       }),
     );
     await requireFreeRoute(services, found);
     const balancers = await desiredBalancers(values, routed ?? [], found, host);
     const state = { cluster: found, history: await History.read(found) };
-    await confirmAt(location, await nodeRisks(services, found, values), { ...state, yes: values.yes }, host);
+    const app = { balancers, workloads: services, secrets: secrets?.texts, awaitsAll: true };
+    const desired = await asRelease(app, state, { author: deployer() }, host.progress);
+    const guard = guardAt(location, state.history, () => nodeRisks(services, found, values));
+    const outcome = await change({ driver, cluster: found, desired, ...guard }, values, host);
+    if (!outcome) return;
 
-    const applyOptions = { ...values, secrets: secrets?.texts, waitForAll: true };
-    const isChanged = await applyAsRelease(
-      { balancers, services },
-      state,
-      orchestrator,
-      applyOptions,
-      host.progress,
-    );
-
-    const overview = await orchestrator.status();
+    const overview = await driver.status();
     const counts = [
       counted(balancers.length, 'balancer'),
       ...services.map((each) => counted(each.count, `${each.service} node`)),
     ];
     const [first] = services;
     const next = first ? ['ps', `scale ${first.count + 2}${serviceFlag(first.service)}`] : ['ps'];
-    const headline = `${name} is up: ${counts.join(', ')}${isChanged ? '' : ' (no changes)'}`;
+    const headline = `${name} is up: ${counts.join(', ')}${outcome.isChanged ? '' : ' (no changes)'}`;
     host.print(resultText(headline, overview, next, createPaint(host.stdout), { engineHost: engine.host }));
-    for (const warning of await clientAddressWarnings(await orchestrator.read())) host.progress.warn(warning);
+    for (const warning of await clientAddressWarnings(await driver.read())) host.progress.warn(warning);
   },
 });

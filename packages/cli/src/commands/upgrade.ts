@@ -8,8 +8,9 @@ import { msg } from '../model/message.ts';
 import { VERSION } from '../model/version.ts';
 import { resultText } from '../output/result-text.ts';
 import { createPaint, list } from '../output/text.ts';
+import { change } from './change.ts';
 import { openCluster } from './open-cluster.ts';
-import { clusterOptions, rolloutOptions } from './options/common-options.ts';
+import { clusterOptions, dryRun, rolloutOptions } from './options/common-options.ts';
 import { flag } from './options/options.ts';
 import { defineCommand } from './parser/command.ts';
 
@@ -26,6 +27,7 @@ export const upgrade = defineCommand({
   options: {
     ...rolloutOptions,
     'allow-downgrade': flag({ description: 'Also replace nodes that run a newer Rollcall' }),
+    'dry-run': dryRun,
     ...clusterOptions,
   },
   examples: [
@@ -35,13 +37,14 @@ export const upgrade = defineCommand({
   locks: true,
   async run(values, host) {
     const { 'at-a-time': atATime, order } = values;
-    const orchestrator = await openCluster(values, host);
-    const found = await requireCluster(await orchestrator.read());
+    const driver = await openCluster(values, host);
+    const found = await requireCluster(await driver.read());
     if (!values['allow-downgrade']) rejectDowngrade(await otherBuilds(found, host));
     const desired = await upgradedCluster(found, { atATime, order }, host);
-    const isChanged = await orchestrator.apply(desired, found, values);
+    const applied = await change({ driver, cluster: found, desired }, values, host);
+    if (!applied) return;
 
-    const now = await orchestrator.read();
+    const now = await driver.read();
     const remaining = await notUpgraded(await otherBuilds(await withUnmanagedNodes(now), host), now.engine);
     const notes = remaining.map(({ text }) => text);
     const incomplete = `${found.name} is not fully upgraded to Rollcall ${VERSION}`;
@@ -49,10 +52,8 @@ export const upgrade = defineCommand({
       throw new CliError('IMAGE_UNFIT', incomplete, { advice: notes });
     const outcome = notes.length > 0 ? incomplete : `${found.name} runs Rollcall ${VERSION}`;
     const paint = createPaint(host.stdout);
-    const headline = `${outcome}${isChanged ? '' : ' (no changes)'}`;
-    host.print(
-      resultText(headline, await orchestrator.status(), ['ps'], paint, { engineHost: now.engine.host }),
-    );
+    const headline = `${outcome}${applied.isChanged ? '' : ' (no changes)'}`;
+    host.print(resultText(headline, await driver.status(), ['ps'], paint, { engineHost: now.engine.host }));
     if (notes.length > 0) host.print(msg`\n${list('Not upgraded', notes, paint)}`);
   },
 });

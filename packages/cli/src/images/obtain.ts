@@ -18,6 +18,17 @@ export interface ImageHost {
   readonly signal?: AbortSignal;
   /** Connects to the engine that `docker` uses. */
   connect?(): Promise<Engine>;
+  /** Set in a dry run. Instead of being obtained, an image gets an entry with a line for the plan. */
+  readonly deferredImages?: Map<string, string> | undefined;
+}
+
+/** The ID of an image that a dry run has not obtained. No engine has it. */
+export const DEFERRED_IMAGE = `sha256:${'0'.repeat(64)}`;
+
+/** Records a step that a dry run skips. @returns whether this is a dry run */
+export function defer(image: string, step: string, { deferredImages }: ImageHost): boolean {
+  deferredImages?.set(image, step);
+  return deferredImages !== undefined;
 }
 
 /** Returns the engine that `docker` uses; undefined if there is none, or if it is the given one. */
@@ -39,6 +50,7 @@ export async function otherEngine(engine: Engine, host: ImageHost): Promise<Engi
  * @throws CliError `IMAGE_ABSENT`, `BUILD_FAILED`, `USAGE`
  */
 export async function ownImage(engine: Engine, image: string, host: ImageHost): Promise<string> {
+  if (host.deferredImages?.has(image)) return DEFERRED_IMAGE;
   const present = await engine.finishedImage(image);
   if (!present) return await obtainImage(engine, image, host);
   const name = ownName(image) ?? image;
@@ -78,6 +90,7 @@ export async function obtainImage(engine: Engine, image: string, host: ImageHost
   const found = buildOf(name, present);
   const wanted = await wantedBuild(name, host);
   if (present && isCurrent(found, wanted)) return present.id;
+  if (defer(image, `install ${image} ${VERSION}`, host)) return DEFERRED_IMAGE;
   const problems: string[] = [];
   const id =
     (await pull(engine, name, host, problems)) ??

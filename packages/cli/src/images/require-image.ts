@@ -1,7 +1,7 @@
 import type { Engine } from '../engine/engine.ts';
 import { CliError } from '../model/errors.ts';
 import { isOwnRepository } from '../model/image-name.ts';
-import { type ImageHost, ownImage } from './obtain.ts';
+import { DEFERRED_IMAGE, defer, type ImageHost, ownImage } from './obtain.ts';
 import { ownName } from './own-images.ts';
 import { tryPull } from './pull.ts';
 
@@ -14,7 +14,7 @@ const IMAGE_ID = /^(?:sha256:[0-9a-f]+|[0-9a-f]{12,64})$/;
  */
 export async function requireNodeImage(engine: Engine, image: string, host: ImageHost): Promise<string> {
   const id = await requireImage(engine, image, host);
-  if (await engine.hasRuntime(image)) return id;
+  if (id === DEFERRED_IMAGE || (await engine.hasRuntime(image))) return id;
   throw new CliError('IMAGE_UNFIT', `the image "${image}" does not contain the Rollcall runtime`, {
     advice: 'Build it FROM a Rollcall image, such as rollcall/haproxy or rollcall/sidecar.',
   });
@@ -34,6 +34,7 @@ export async function requireImage(engine: Engine, image: string, host: ImageHos
   if (isLocalName(image)) {
     throw absent(['This name is local to an engine, so it is never pulled. Build or load the image.']);
   }
+  if (defer(image, `pull ${image}`, host)) return DEFERRED_IMAGE;
   const problem = await tryPull(engine, image, host.progress);
   if (problem !== undefined) {
     throw absent([

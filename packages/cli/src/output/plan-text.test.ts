@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { AppPlan } from '../deploy/app/plan.ts';
-import { appPlanText } from './plan-text.ts';
+import type { Change } from '../deploy/plan/changes.ts';
+import { planText } from './plan-text.ts';
 
 it.each([
   [{ bind: '127.0.0.1', http: 8080, stats: 1936 }, 'publishes 8080, 1936 on 127.0.0.1'],
@@ -9,15 +9,9 @@ it.each([
     'publishes 80, 443, 5433 on 0.0.0.0; publishes 1936 on 127.0.0.1',
   ],
 ])('shows the host ports of a new balancer: %j', (published, ports) => {
-  const plan: AppPlan = {
-    targets: [],
-    changes: [],
-    balancers: [{ image: 'ha', env: {}, published }],
-    balancerChanges: [{ node: 'ha', action: 'create', reasons: [] }],
-    secrets: new Map(),
-    others: [],
-  };
-  expect(appPlanText('Plan', plan, [], (_color, text) => text)).toBe(
+  const spec = { image: 'ha', env: {}, published };
+  const changes: Change[] = [{ kind: 'balancer', node: 'ha', action: 'create', reasons: [], spec }];
+  expect(planText('Plan', { changes, desired: {} }, (_color, text) => text)).toBe(
     `Plan\n  create  ha  balancer; ${ports}\n`,
   );
 });

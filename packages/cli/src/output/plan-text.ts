@@ -1,50 +1,34 @@
-/** The plan that `deploy` and `rollback` print before they change anything. */
+/** The plan that a command prints before it changes anything. */
 
-import type { AppPlan } from '../deploy/app/plan.ts';
-import { type Change, isDeployed } from '../deploy/converge/changes.ts';
-import type { ServiceTarget } from '../deploy/converge/target.ts';
+import { type Change, isDeployed, type ServiceChange } from '../deploy/plan/changes.ts';
+import type { CheckedPlan } from '../deploy/plan/checked-plan.ts';
 import type { Risk } from '../deploy/risks/risk.ts';
 import { abbreviate } from '../model/abbreviate.ts';
 import type { Spec } from '../model/container.ts';
 import { counted } from '../model/counted.ts';
-import { balancerName } from '../model/names.ts';
 import { bindText, isLoopback } from '../model/networks.ts';
 import { hostPorts } from '../model/port-holders.ts';
 import { shortImage } from '../model/release-name.ts';
-import { type Paint, table } from './text.ts';
+import type { Paint } from './text.ts';
 
 type Row = readonly [action: string, subject: string, details: string];
 
-/** @param transfers the hosts to add, and the images to ship or pull */
-export function appPlanText(
-  heading: string,
-  plan: AppPlan,
-  transfers: readonly string[],
-  paint: Paint,
-): string {
-  const balancers = plan.balancerChanges.map(({ node, action, reasons, closesPorts }): Row => {
-    const downtime = closesPorts ? ['its ports close for a few seconds'] : [];
-    const spec = plan.balancers.find((_, index) => balancerName(index) === node);
-    const ports = action === 'create' && spec ? balancerPorts(spec) : [];
-    return [action, node, ['balancer', ...ports, ...reasons, ...downtime].join('; ')];
-  });
-  const services = plan.changes.flatMap((change) => serviceRows(change, plan.targets, true));
-  const others = plan.others.map((service): Row => ['keep', service, 'it was not deployed from a file']);
-  const isEmpty = balancers.length + services.length + transfers.length === 0;
-  const body = isEmpty
-    ? '  No changes.\n'
-    : transfers.map((line) => `  ${line}\n`).join('') +
-      rowsText([...balancers, ...services, ...others], paint);
-  return `${heading}\n${body}`;
+interface PrintedPlan extends Pick<CheckedPlan, 'changes' | 'desired'> {
+  /** The images to ship, pull or wrap. */
+  readonly transfers?: readonly string[];
+  /** The services that an app file leaves alone. */
+  readonly others?: readonly string[] | undefined;
 }
 
-export function rollbackPlanText(
-  heading: string,
-  { changes, targets }: Pick<AppPlan, 'changes' | 'targets'>,
-  paint: Paint,
-): string {
-  const rows = changes.flatMap((change) => serviceRows(change, targets, false));
-  return `${heading}\n${rows.length === 0 ? '  No changes.\n' : rowsText(rows, paint)}`;
+export function planText(heading: string, plan: PrintedPlan, paint: Paint): string {
+  const { changes, desired, transfers = [], others = [] } = plan;
+  if (changes.length + transfers.length === 0) return `${heading}\n  No changes.\n`;
+  const rows = [
+    ...changes.map((change) => rowOf(change, !desired.teardown?.deletesVolumes)),
+    ...others.map((service): Row => ['keep', service, 'it was not deployed from a file']),
+  ];
+  const lines = [...transfers, ...aligned(rows, paint)];
+  return `${heading}\n${lines.map((line) => `  ${line}\n`).join('')}`;
 }
 
 /** The lines that follow a plan, one for each destructive or surprising step. */
@@ -54,20 +38,30 @@ export function risksText(risks: readonly Risk[], paint: Paint): string {
     .join('');
 }
 
-function serviceRows(change: Change, targets: readonly ServiceTarget[], runsHooks: boolean): Row[] {
-  const { service, role, action, reasons, count, countBefore } = change;
+function rowOf(change: Change, keepsVolumes: boolean): Row {
+  if (change.kind === 'other') return [change.action, change.subject, change.details.join('; ')];
+  if (change.kind === 'service')
+    return [change.action, change.service, serviceDetails(change, keepsVolumes).join('; ')];
+  const { node, action, reasons, closesPorts, spec } = change;
+  const downtime = closesPorts ? ['its ports close for a few seconds'] : [];
+  const ports = action === 'create' && spec ? balancerPorts(spec) : [];
+  return [action, node, ['balancer', ...ports, ...reasons, ...downtime].join('; ')];
+}
+
+function serviceDetails(change: ServiceChange, keepsVolumes: boolean): string[] {
+  const { role, action, reasons, count, countBefore, spec } = change;
   if (action === 'remove')
     return [
-      [action, service, `${role === 'plain' ? 'container' : counted(countBefore, 'node')}; volumes are kept`],
+      role === 'plain' ? 'container' : counted(countBefore, 'node'),
+      ...(keepsVolumes ? ['volumes are kept'] : []),
     ];
-  if (action === 'run') return [[action, service, 'job']];
-  const spec = targets.find((each) => each.service === service)?.spec;
+  if (action === 'run') return ['job'];
   const isResized = action !== 'create' && count !== countBefore;
   const size =
     role === 'plain' && !isResized
       ? 'container'
       : `${isResized ? `${countBefore} -> ` : ''}${counted(count, role === 'plain' ? 'container' : 'node')}`;
-  const details = [
+  return [
     size,
     ...(action === 'create' && spec
       ? [`image ${shortImage(spec.image)}`, ...(spec.routes ? [`route ${abbreviate(spec.routes)}`] : [])]
@@ -75,9 +69,6 @@ function serviceRows(change: Change, targets: readonly ServiceTarget[], runsHook
     ...(role === 'plain' && action === 'replace' ? ['it stops before its successor starts'] : []),
     ...(spec && isDeployed(change) ? publicPorts(spec) : []),
   ];
-  const hook: Row[] =
-    runsHooks && isDeployed(change) && spec?.beforeDeploy ? [['run', service, 'before-deploy']] : [];
-  return [...hook, [action, service, details.join('; ')]];
 }
 
 function balancerPorts({ published }: Spec): string[] {
@@ -94,11 +85,12 @@ function publicPorts({ extras }: Spec): string[] {
   return open.map(({ target, address }) => `publishes ${target} on ${bindText(address)}`);
 }
 
-function rowsText(rows: readonly Row[], paint: Paint): string {
-  if (rows.length === 0) return '';
-  const [first = [], ...rest] = rows.map(([action, ...others]) => [
-    `  ${paint(action === 'remove' ? 'red' : 'cyan', action)}`,
-    ...others,
-  ]);
-  return table(first, rest);
+/** A row without details is a phrase, such as "add the host web2", and is not part of the table. */
+function aligned(rows: readonly Row[], paint: Paint): string[] {
+  const width = (column: 0 | 1) => Math.max(...rows.map((row) => (row[2] ? row[column].length : 0)));
+  return rows.map(([action, subject, details]) => {
+    const color = action === 'remove' || action === 'delete' ? 'red' : 'cyan';
+    if (details === '') return `${paint(color, action)} ${subject}`;
+    return `${paint(color, action.padEnd(width(0)))}  ${subject.padEnd(width(1))}  ${details}`;
+  });
 }

@@ -1,12 +1,17 @@
+import type { Session } from '../../deploy/context.ts';
 import type { Engine } from '../../engine/engine.ts';
 import type { Host } from '../../host.ts';
+import type { ImageHost } from '../../images/obtain.ts';
 import type { Clock } from '../../model/async.ts';
 import type { Text } from '../../model/message.ts';
 import type { Progress } from '../../model/progress.ts';
 import type { Options, ValuesOf } from '../options/options.ts';
 
 /** The host, and the progress display that all layers share during one command. */
-export interface CommandHost extends Host {
+export interface CommandHost
+  extends Host,
+    Pick<Session, 'unlock' | 'relock'>,
+    Pick<ImageHost, 'deferredImages'> {
   readonly progress: Progress;
   readonly clock: Clock;
   /** Completes each suggested command with the program's name and the options that select the cluster. */
@@ -16,8 +21,8 @@ export interface CommandHost extends Host {
   printJson(value: unknown): void;
   /** Directs suggested commands to a project that Compose manages. */
   useComposeProject(name: string): void;
-  /** Holds a cluster's lock until the command finishes. It does nothing for a dry run or a read-only command. */
-  lock(engine: Engine, cluster: string): Promise<void>;
+  /** Holds a cluster's lock until the command finishes. A read-only command takes none, nor by default a dry run. */
+  lock(engine: Engine, cluster: string, options?: { readonly inDryRun: true }): Promise<void>;
 }
 
 export interface Command<O extends Options = Options> {

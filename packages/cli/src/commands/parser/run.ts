@@ -30,44 +30,54 @@ export async function runCommand(
 ): Promise<void> {
   const host = createCommandHost(processHost, suggestions);
   const { progress, clock } = host;
-  if (!command.locks || isDryRun(values)) {
-    const running = command.run(values, { ...host, lock: async () => undefined });
-    await untilInterrupted(running, host.signal, () => new CliError('INTERRUPTED', ''));
-    return;
-  }
+  const isDry = isDryRun(values);
+  const changes = command.locks && !isDry;
   const lost = new AbortController();
   const signal = AbortSignal.any([host.signal, lost.signal]);
-  let lock: ClusterLock | undefined;
-  let cleanUp: (() => Promise<void>) | undefined;
-  const takeLock = async (engine: Engine, cluster: string) => {
-    lock = await ClusterLock.take(engine, cluster, {
-      command: commandName(command),
-      progress,
-      signal,
-      clock,
-    });
-    cleanUp = () => cleanUpImages(engine, cluster, progress);
-    const { lost: taken } = lock;
+  let place: [engine: Engine, cluster: string] | undefined;
+  let held: ClusterLock | undefined;
+  const relock = async () => {
+    if (!place || held) return;
+    held = await ClusterLock.take(...place, { command: commandName(command), progress, signal, clock });
+    const { lost: taken } = held;
     taken.addEventListener('abort', () => lost.abort(taken.reason), { once: true });
   };
-  const running = command.run(values, { ...host, signal, lock: takeLock });
+  const unlock = async () => {
+    const released = held;
+    held = undefined;
+    await released?.release();
+  };
+  const lock: CommandHost['lock'] = async (engine, cluster, options) => {
+    if (changes || options?.inDryRun) place = [engine, cluster];
+    await relock();
+  };
+  const deferredImages = isDry ? new Map<string, string>() : undefined;
+  const running = command.run(values, { ...host, signal, lock, unlock, relock, deferredImages });
   try {
-    await untilInterrupted(running, signal, interruptedChange);
+    await untilInterrupted(
+      running,
+      signal,
+      changes ? interruptedChange : () => new CliError('INTERRUPTED', ''),
+    );
   } catch (error) {
+    if (!changes && !held) throw error;
     const settled = running.catch((late: unknown) => late);
     const outcome = await within(clock, SETTLE_MS, settled);
     throw outcome instanceof Interruption ? interruptedChange(outcome.message) : error;
   } finally {
     try {
       // An interrupted command may still be creating containers, or have lost the lock.
-      if (!signal.aborted) await cleanUp?.();
+      if (changes && place && held && !signal.aborted) await cleanUpImages(...place, progress);
     } finally {
-      await lock?.release();
+      await unlock();
     }
   }
 }
 
-function createCommandHost(host: Host, suggestions: Suggestions): Omit<CommandHost, 'lock'> {
+function createCommandHost(
+  host: Host,
+  suggestions: Suggestions,
+): Omit<CommandHost, 'lock' | 'unlock' | 'relock'> {
   const { stdout, stderr } = host;
   const render = (text: Text) => suggestions.render(text);
   // `value` is the result of `toJSON`, so a message is only recognizable in its parent.

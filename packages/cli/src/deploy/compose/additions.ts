@@ -1,39 +1,51 @@
+import { all } from '../../model/async.ts';
 import { composedContainers } from '../../model/compose-origin.ts';
 import type { EngineContainer } from '../../model/engine-container.ts';
 import type { DeployContext } from '../context.ts';
-import { all } from '../reconcile/all.ts';
+import type { ProjectDefinition } from './definition.ts';
 import type { Compose } from './program.ts';
-import { isRunning } from './services.ts';
+
+type Site = Pick<DeployContext, 'name' | 'engine' | 'progress' | 'read'>;
 
 /** The containers that Compose adds to services, alongside the running ones. */
 export class Additions {
   readonly #compose: Compose;
   readonly #services: readonly string[];
-  readonly #context: DeployContext;
+  readonly #context: Site;
   readonly #before: readonly EngineContainer[];
 
-  /** Removes containers that do not run: Compose would count them, and start them again. */
-  static async beside(
+  /** @param before the containers of the services that Compose finds, and counts, when it adds others */
+  constructor(
     services: readonly string[],
-    compose: Compose,
-    context: DeployContext,
-  ): Promise<Additions> {
-    const existing = composedContainers(services, context);
-    const stopped = existing.filter((each) => !isRunning(each));
-    await all(stopped, ({ id }) => context.engine.remove(id));
-    return new Additions(services, compose, context, existing.filter(isRunning));
-  }
-
-  private constructor(
-    services: readonly string[],
-    compose: Compose,
-    context: DeployContext,
     before: readonly EngineContainer[],
+    compose: Compose,
+    context: Site,
   ) {
     this.#services = services;
     this.#compose = compose;
     this.#context = context;
     this.#before = before;
+  }
+
+  /**
+   * Returns a container for each service, because only Compose can resolve a definition and its `env_file` entries.
+   * They never start, and are removed again with the volumes and networks that Compose creates for them.
+   */
+  async samples(definition: ProjectDefinition): Promise<EngineContainer[]> {
+    const { engine } = this.#context;
+    const [volumes, networks] = await Promise.all([
+      absent(definition.volumes, (name) => engine.volumes.exists(name)),
+      absent(definition.networks, (name) => engine.network(name)),
+    ]);
+    try {
+      await this.make(new Map(this.#services.map((service) => [service, 1])), '--no-start');
+      return await this.list();
+    } finally {
+      await this.removeUnstarted();
+      await all(volumes, (name) => engine.removeVolume(name));
+      for (const network of await all(networks, (name) => engine.network(name)))
+        if (network) await engine.removeNetwork(network.id);
+    }
   }
 
   /**
@@ -69,9 +81,16 @@ export class Additions {
     await all(unstarted, ({ id }) => this.#context.engine.remove(id));
   }
 
-  /** @param services those to remove them from; all by default */
-  async remove(services = this.#services): Promise<void> {
-    const added = composedContainers(services, { name: this.#context.name, all: await this.list() });
-    await all(added, ({ id }) => this.#context.engine.remove(id));
+  async remove(): Promise<void> {
+    await all(await this.list(), ({ id }) => this.#context.engine.remove(id));
   }
+}
+
+async function absent(
+  resources: ProjectDefinition['volumes'],
+  find: (name: string) => Promise<unknown>,
+): Promise<string[]> {
+  const names = Object.values(resources ?? {}).flatMap((each) => each?.name ?? []);
+  const found = await all(names, find);
+  return names.filter((_, index) => !found[index]);
 }

@@ -1,14 +1,15 @@
 /** How the containers that Compose has created replace the old ones. */
+
+import { all } from '../../model/async.ts';
 import type { FoundContainer } from '../../model/container.ts';
 import { isAnonymous, type Mount } from '../../model/mounts.ts';
 import type { Order } from '../../model/order.ts';
 import type { DeployContext } from '../context.ts';
-import { all } from '../reconcile/all.ts';
-import { refreshed } from '../reconcile/lifecycle.ts';
-import type { Batch } from '../reconcile/steps.ts';
+import { refreshed } from '../execute/containers.ts';
+import type { Batch } from '../plan/batches.ts';
 import type { ServicePlan } from './plan.ts';
 
-const WHY = 'definition or image changed';
+export const WHY = 'definition or image changed';
 
 /** A service that has changed, and how it is replaced. */
 export interface Rollout extends ServicePlan {
@@ -23,7 +24,7 @@ export async function withInheritedVolumes(rollout: Rollout, context: DeployCont
     const volumes = inherited(container, rollout.old[rollout.created.indexOf(container)]);
     if (context.renewsVolumes || volumes.length === 0) return container;
     return (
-      (await refreshed([{ id: await context.engine.remount(container.id, volumes) }], context))[0] ??
+      (await refreshed([{ ...container, id: await context.engine.remount(container.id, volumes) }], context))[0] ??
       container
     );
   });

@@ -11,6 +11,7 @@ const dependency = v.object({ condition: v.picklist(CONDITIONS), required: v.opt
 const hooks = v.nullish(v.array(v.unknown()));
 const fileReferences = v.nullish(v.array(v.object({ source: v.string() })));
 const fileDefinitions = v.nullish(v.record(v.string(), v.object({ file: text })));
+const resources = v.nullish(v.record(v.string(), v.nullish(v.object({ name: text }))));
 
 const serviceDefinition = v.object({
   image: text,
@@ -42,6 +43,8 @@ const projectDefinition = v.pipe(
     services: v.record(v.string(), serviceDefinition),
     secrets: fileDefinitions,
     configs: fileDefinitions,
+    volumes: resources,
+    networks: resources,
   }),
 );
 

@@ -1,9 +1,13 @@
 /** What `docker compose up` does before it starts a service: it runs jobs, starts other services, and waits for them. */
-import { setTimeout as sleep } from 'node:timers/promises';
+
+import type { Cluster } from '../../cluster/cluster.ts';
+import { poll } from '../../model/async.ts';
 import { composedContainers } from '../../model/compose-origin.ts';
 import type { EngineContainer } from '../../model/engine-container.ts';
 import { CliError } from '../../model/errors.ts';
 import type { DeployContext } from '../context.ts';
+import { otherChange } from '../plan/changes.ts';
+import { call, type Step } from '../plan/steps.ts';
 import type { Dependency } from './definition.ts';
 import type { Compose } from './program.ts';
 import { isRunning } from './services.ts';
@@ -12,45 +16,46 @@ const POLL_MS = 200;
 const LOG_LINES = 20;
 
 /**
- * Satisfies dependencies, in the given order. A job runs every time. Any other service that runs is left as it is.
- * As in Compose, there is no timeout: a migration takes as long as it takes.
+ * A job runs every time. Any other service that runs is left as it is. As in Compose, there is no timeout: a migration
+ * takes as long as it takes.
  *
- * @throws CliError `COMPOSE_FAILED` when a required job fails, or a required service does not become healthy
+ * The step fails with `COMPOSE_FAILED` when a required job fails, or a required service does not become healthy.
  */
-export async function satisfy(
-  dependencies: readonly Dependency[],
-  compose: Compose,
-  context: DeployContext,
-): Promise<void> {
-  for (const dependency of dependencies) {
+export function dependencyStep(dependency: Dependency, compose: Compose, cluster: Cluster): Step {
+  const { service, condition, required } = dependency;
+  const isJob = condition === 'service_completed_successfully';
+  const starts = isJob || !composedContainers([service], cluster).some(isRunning);
+  const change = isJob ? otherChange('run', service, 'job') : otherChange('start', service, 'dependency');
+  const run = async (context: DeployContext) => {
     try {
-      await satisfyOne(dependency, compose, context);
+      await satisfy(dependency, starts, compose, context);
     } catch (error) {
-      if (dependency.required || !(error instanceof CliError && error.code === 'COMPOSE_FAILED')) throw error;
+      if (required || !(error instanceof CliError && error.code === 'COMPOSE_FAILED')) throw error;
       context.progress.warn(`${error.message}. It is not required, so the deploy continues.`);
     }
-  }
+  };
+  return { changes: starts ? [change] : [], operations: [call('satisfy dependency', run)] };
 }
 
-async function satisfyOne(
+async function satisfy(
   { service, condition }: Dependency,
+  starts: boolean,
   compose: Compose,
   context: DeployContext,
 ): Promise<void> {
   const { name, engine, progress } = context;
-  const containers = async () => composedContainers([service], await context.read());
   const isJob = condition === 'service_completed_successfully';
-  if (isJob || !(await containers()).some(isRunning)) {
+  if (starts) {
     progress.waiting(`Compose to start ${service}`);
     await compose.run(['up', '--detach', '--no-deps', service], name, engine.variables);
     progress.done(service, 'started by Compose');
   }
   if (condition === 'service_started') return;
-  for (const container of await containers()) {
-    while (!(await (isJob ? hasCompleted : isHealthy)(container, service, context))) {
+  for (const container of composedContainers([service], await context.read())) {
+    await poll(context, { everyMs: POLL_MS }, () => {
       progress.waiting(`${service} to ${isJob ? 'complete' : 'become healthy'}`);
-      await sleep(POLL_MS, undefined, { signal: context.signal });
-    }
+      return (isJob ? hasCompleted : isHealthy)(container, service, context);
+    });
   }
   progress.done(service, isJob ? 'completed' : 'healthy');
 }

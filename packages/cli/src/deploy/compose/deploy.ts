@@ -1,168 +1,136 @@
 /** Replaces Docker Compose containers with zero downtime. The Compose file is the only source of truth. */
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from '../../cluster/cluster.ts';
-import { readCluster } from '../../cluster/cluster.ts';
-import { readerWithUnmanagedNodes } from '../../cluster/unmanaged.ts';
-import type { Engine } from '../../engine/engine.ts';
 import { withEqualImage } from '../../images/retention/equal-images.ts';
-import { warnIfUpgradeDue } from '../../images/running-builds.ts';
+import { all, poll, type Waiting } from '../../model/async.ts';
 import { composedContainers, parseComposeOrigin } from '../../model/compose-origin.ts';
 import { type FoundContainer, isLive } from '../../model/container.ts';
 import { counted } from '../../model/counted.ts';
+import type { EngineContainer } from '../../model/engine-container.ts';
 import { CliError } from '../../model/errors.ts';
 import type { Order } from '../../model/order.ts';
 import { safeOrder } from '../../model/safe-order.ts';
-import { createContext, type DeployContext, type RolloutOptions } from '../context.ts';
-import { replace } from '../reconcile/replace.ts';
+import type { DeployContext } from '../context.ts';
+import { runSteps } from '../execute/execute.ts';
+import type { StepContext } from '../execute/step-context.ts';
+import { otherChange } from '../plan/changes.ts';
+import { replacement } from '../plan/replacement.ts';
+import { call, type Step } from '../plan/steps.ts';
 import type { Risk } from '../risks/risk.ts';
 import { successorRisks } from '../risks/services.ts';
-import { keptVolumesText, unusedVolumes } from '../volumes/unused.ts';
 import { Additions } from './additions.ts';
-import { inherited, planBatches, type Rollout, withInheritedVolumes } from './batches.ts';
-import { dependenciesOf, needsComposeToStart, type ProjectDefinition, parseProject } from './definition.ts';
-import { satisfy } from './dependencies.ts';
-import { driftWarnings } from './drift.ts';
-import { requireLocalImages } from './local-images.ts';
+import { inherited, planBatches, type Rollout, WHY, withInheritedVolumes } from './batches.ts';
+import { dependenciesOf, needsComposeToStart, type ProjectDefinition } from './definition.ts';
+import { dependencyStep } from './dependencies.ts';
 import { planService, type ServicePlan } from './plan.ts';
-import { Compose } from './program.ts';
-import { chooseServices, runningNodes, withSharedBalancers } from './services.ts';
+import type { Compose } from './program.ts';
+import { isRunning, runningNodes } from './services.ts';
 
 const POLL_MS = 200;
 /** A node with an invalid configuration never reports. */
 const REPORT_TIMEOUT_MS = 10_000;
 
-interface ComposeHost extends Pick<DeployContext, 'progress' | 'signal'> {
-  connect(): Promise<Engine>;
-  lock(engine: Engine, cluster: string): Promise<void>;
-  useComposeProject(name: string): void;
-}
-
-export interface ComposeDeploy {
-  /** If empty, all services with an app are deployed. */
-  readonly services: readonly string[];
-  /** If empty, Compose finds the file itself. */
-  readonly files: readonly string[];
-  /** Undefined for the project that the Compose file names. */
-  readonly project: string | undefined;
-  /** Undefined for the one in the Compose file, or else the one that is safe for a service's volumes. */
-  readonly order: Order | undefined;
-  readonly limits: RolloutOptions;
-  /** Throws unless the user accepts the risks. */
-  readonly confirm: (risks: readonly Risk[], cluster: Cluster) => Promise<void>;
-}
-
-/**
- * Runs the jobs that the services depend on, creates as many new containers as there are old ones, and removes the old
- * ones when the new ones have served without a fault.
- *
- * @returns the result, a line for each service
- * @throws CliError `COMPOSE_ABSENT`, `COMPOSE_FAILED`, `COMPOSE_UNFIT`, `IMAGE_UNFIT`; the fault of the new containers,
- *   after they were removed again
- */
-export async function deployComposed(options: ComposeDeploy, host: ComposeHost): Promise<string> {
-  const program = await Compose.find(options.files, host.signal);
-  const config = ['config', '--format', 'json', ...options.services];
-  const definition = parseProject(await program.run(config, options.project));
-  const name = options.project ?? definition.name;
-  const engine = await host.connect();
-  host.useComposeProject(name);
-  await host.lock(engine, name);
-  const readProject = readerWithUnmanagedNodes({ name, engine });
-  const read = async () => withSharedBalancers(await readProject());
-  const found = await untilReported(read, host.signal);
-  const services = chooseServices(options.services, definition, found);
-  const compose = await requireLocalImages(definition, program, engine, host);
-  const context: DeployContext = {
-    ...(await createContext(found, host, options.limits)),
-    read,
-    keyFile: undefined,
-  };
-  const additions = await Additions.beside(services, compose, context);
-  const { plans, rollouts } = await prepare(
-    services,
-    { definition, compose, additions, order: options.order, confirm: options.confirm },
-    context,
-  );
-  try {
-    if (rollouts.length > 0) await replace(planBatches(rollouts), context);
-  } finally {
-    await additions.removeUnstarted();
-  }
-  context.progress.print(keptVolumesText(unusedVolumes(found.containers, (await read()).all)));
-  for (const warning of await driftWarnings(services, definition, compose, context))
-    context.progress.warn(warning);
-  await warnIfUpgradeDue(await readCluster(found), host);
-  return plans
-    .map((plan) => resultText(rollouts.find(({ service }) => service === plan.service) ?? plan))
-    .join('');
-}
-
-interface Project extends Pick<ComposeDeploy, 'confirm'> {
+interface Project {
   readonly definition: ProjectDefinition;
   readonly compose: Compose;
-  readonly additions: Additions;
+  /** Undefined for the one in the Compose file, or else the one that is safe for a service's volumes. */
   readonly order: Order | undefined;
+}
+
+/** A service whose containers are replaced. */
+interface Outdated extends Omit<Rollout, 'created'> {
+  readonly isByCompose: boolean;
 }
 
 /** Nodes that have just started have not yet reported whether they are balancers. */
-async function untilReported(read: DeployContext['read'], signal: AbortSignal): Promise<Cluster> {
-  const deadline = performance.now() + REPORT_TIMEOUT_MS;
-  for (;;) {
+export async function untilReported(read: DeployContext['read'], waiting: Waiting): Promise<Cluster> {
+  const isSilent = (each: FoundContainer) =>
+    isLive(each) && each.role === 'backend' && each.service === undefined;
+  const reported = await poll(waiting, { everyMs: POLL_MS, timeoutMs: REPORT_TIMEOUT_MS }, async () => {
     const cluster = await read();
-    const isSilent = (each: FoundContainer) =>
-      isLive(each) && each.role === 'backend' && each.service === undefined;
-    if (!cluster.containers.some(isSilent) || performance.now() >= deadline) return cluster;
-    await sleep(POLL_MS, undefined, { signal });
-  }
+    return !cluster.containers.some(isSilent) && cluster;
+  });
+  return reported ?? (await read());
 }
 
-/** Runs every step that precedes changing the old containers. A failure leaves no new container behind. */
-async function prepare(
+/**
+ * Plans to run the jobs that the services depend on, and to replace each outdated container with one that Compose
+ * creates. Call it under the cluster's lock.
+ *
+ * @throws CliError `COMPOSE_FAILED`, `COMPOSE_UNFIT`, `IMAGE_UNFIT`
+ */
+export async function planComposed(
   services: readonly string[],
   project: Project,
   context: DeployContext,
-): Promise<{ plans: ServicePlan[]; rollouts: Rollout[] }> {
-  const { definition, compose, additions } = project;
-  try {
-    const plans = await planServices(services, additions, context);
-    const samples = await additions.list();
-    const changed = plans
-      .filter(({ old }) => old.length > 0)
-      .map((plan) => {
-        const [sample] = composedContainers([plan.service], { name: context.name, all: samples });
-        const start = chooseStart(plan, sample, project, context);
-        const risks = sample ? successorRisks(plan.service, plan.old, sample) : [];
-        // After an interruption, an up-to-date container has replaced one that is gone, not one that is still running.
-        return {
-          ...plan,
-          ...start,
-          risks,
-          missing: start.order === 'stop-first' ? plan.old.length : plan.missing,
-        };
-      });
-    await project.confirm(
-      changed.flatMap(({ risks }) => risks),
-      context,
-    );
-    await satisfy(dependenciesOf(services, definition), compose, context);
-    for (const isByCompose of [false, true]) {
-      const group = changed.filter((plan) => plan.missing > 0 && plan.isByCompose === isByCompose);
-      const counts = new Map(group.map(({ service, missing }) => [service, missing]));
-      if (counts.size > 0) await additions.make(counts, isByCompose ? '--detach' : '--no-start');
-    }
-    const added = new Set((await additions.list()).map(({ id }) => id));
-    const created = (await context.read()).containers.filter(({ id }) => added.has(id));
-    for (const { name } of created.filter(isLive)) context.progress.done(name, 'started by Compose');
-    const rollouts = changed.map(async (plan): Promise<Rollout> => {
-      const rollout = { ...plan, created: created.filter((each) => each.compose?.service === plan.service) };
-      return plan.isByCompose ? rollout : await withInheritedVolumes(rollout, context);
+): Promise<{ steps: Step[]; risks: Risk[]; plans: ServicePlan[] }> {
+  const { definition, compose } = project;
+  const existing = composedContainers(services, context);
+  const samples = await new Additions(services, existing, compose, context).samples(definition);
+  const compared = await all(samples, async (sample) => ({ ...(await compare(sample, context)), sample }));
+  const plans = compared.toSorted((a, b) => services.indexOf(a.service) - services.indexOf(b.service));
+  const outdated = plans
+    .filter(({ old }) => old.length > 0)
+    .map((plan) => {
+      const start = chooseStart(plan, plan.sample, project, context);
+      // After an interruption, an up-to-date container has replaced one that is gone, not one that is still running.
+      return { ...plan, ...start, missing: start.order === 'stop-first' ? plan.old.length : plan.missing };
     });
-    return { plans, rollouts: await Promise.all(rollouts) };
-  } catch (error) {
-    if (error instanceof CliError) await additions.remove();
-    throw error;
+  const additions = new Additions(services, existing.filter(isRunning), compose, context);
+  return {
+    steps: [
+      ...existing.filter((each) => !isRunning(each)).map(leftoverStep),
+      ...dependenciesOf(services, definition).map((each) => dependencyStep(each, compose, context)),
+      ...(outdated.length > 0 ? [replacementStep(outdated, additions)] : []),
+    ],
+    risks: outdated.flatMap(({ service, old, sample }) => successorRisks(service, old, sample)),
+    plans: plans.map((plan) => outdated.find(({ service }) => service === plan.service) ?? plan),
+  };
+}
+
+/** Compose would count a container that does not run, and start it again. */
+function leftoverStep({ id, name }: EngineContainer): Step {
+  return {
+    changes: [otherChange('remove', name, 'stopped container')],
+    operations: [call('remove stopped container', ({ engine }) => engine.remove(id))],
+  };
+}
+
+/** Compose names the new containers, so their batches are known only once it has created them. */
+function replacementStep(outdated: readonly Outdated[], additions: Additions): Step {
+  const replace = async (context: StepContext) => {
+    const rollouts = await createSuccessors(outdated, additions, context).catch(async (error: unknown) => {
+      if (error instanceof CliError) await additions.remove();
+      throw error;
+    });
+    await runSteps(replacement(planBatches(rollouts), context.watchMs), context);
+  };
+  return {
+    changes: outdated.map(({ service, old, order }) =>
+      otherChange('replace', service, counted(old.length, 'node'), WHY, order),
+    ),
+    operations: [call('replace', replace)],
+    always: [call('remove unstarted containers', () => additions.removeUnstarted())],
+  };
+}
+
+async function createSuccessors(
+  outdated: readonly Outdated[],
+  additions: Additions,
+  context: DeployContext,
+): Promise<Rollout[]> {
+  for (const isByCompose of [false, true]) {
+    const group = outdated.filter((plan) => plan.missing > 0 && plan.isByCompose === isByCompose);
+    const counts = new Map(group.map(({ service, missing }) => [service, missing]));
+    if (counts.size > 0) await additions.make(counts, isByCompose ? '--detach' : '--no-start');
   }
+  const added = new Set((await additions.list()).map(({ id }) => id));
+  const created = (await context.read()).containers.filter(({ id }) => added.has(id));
+  for (const { name } of created.filter(isLive)) context.progress.done(name, 'started by Compose');
+  return await all(outdated, async (plan) => {
+    const rollout = { ...plan, created: created.filter((each) => each.compose?.service === plan.service) };
+    return plan.isByCompose ? rollout : await withInheritedVolumes(rollout, context);
+  });
 }
 
 /**
@@ -174,14 +142,13 @@ async function prepare(
  */
 function chooseStart(
   { service, old, current }: ServicePlan,
-  sample: Pick<FoundContainer, 'mounts'> | undefined,
+  sample: Pick<FoundContainer, 'mounts'>,
   { definition, order: given }: Project,
   context: DeployContext,
 ): { order: Order; isByCompose: boolean } {
   const { deploy, pre_stop: preStop } = definition.services[service] ?? {};
   const order = given ?? deploy?.update_config?.order ?? safeOrder(old, [...old, ...current]);
-  const inherits =
-    !context.renewsVolumes && sample !== undefined && old.some((each) => inherited(sample, each).length > 0);
+  const inherits = !context.renewsVolumes && old.some((each) => inherited(sample, each).length > 0);
   const isByCompose = order === 'start-first' && !inherits;
   const feature = isByCompose ? undefined : needsComposeToStart(service, definition);
   if (feature !== undefined) {
@@ -194,39 +161,22 @@ function chooseStart(
   return { order, isByCompose };
 }
 
-/**
- * Compares the nodes with a container that Compose creates without starting it, because only Compose can resolve a
- * definition and its `env_file` entries.
- */
-async function planServices(
-  services: readonly string[],
-  additions: Additions,
-  { engine, containers }: DeployContext,
-): Promise<ServicePlan[]> {
-  await additions.make(new Map(services.map((service) => [service, 1])), '--no-start');
-  const samples = await additions.list();
-  const plans = samples.map(async ({ imageId, image = imageId, labels }) => {
-    const { service = '', definition } = parseComposeOrigin(labels) ?? {};
-    if (await engine.hasRuntime(imageId)) {
-      const nodes = runningNodes(service, containers).map((each) => withEqualImage(each, imageId, engine));
-      return planService(service, await Promise.all(nodes), { definition, imageId });
-    }
-    throw new CliError(
-      'IMAGE_UNFIT',
-      `the image ${image} of ${service} does not contain the Rollcall runtime`,
-      {
-        advice:
-          'Build it `FROM rollcall/webapp`, or copy rollcall/runtime into it: see the Compose guide in the manual.',
-      },
-    );
-  });
-  const all = await Promise.all(plans);
-  await additions.remove(all.filter(({ missing }) => missing === 0).map(({ service }) => service));
-  return all;
-}
-
-function resultText({ service, current, old, missing }: ServicePlan): string {
-  const nodes = counted(current.length + missing, 'node');
-  const how = old.length > 0 ? 'replaced' : 'already up to date';
-  return `${service}: ${nodes}, ${how}\n`;
+/** Compares the nodes of a service with a container of its present definition. */
+async function compare(
+  { imageId, image = imageId, labels }: EngineContainer,
+  { engine, containers }: Cluster,
+): Promise<ServicePlan> {
+  const { service = '', definition } = parseComposeOrigin(labels) ?? {};
+  if (await engine.hasRuntime(imageId)) {
+    const nodes = runningNodes(service, containers).map((each) => withEqualImage(each, imageId, engine));
+    return planService(service, await Promise.all(nodes), { definition, imageId });
+  }
+  throw new CliError(
+    'IMAGE_UNFIT',
+    `the image ${image} of ${service} does not contain the Rollcall runtime`,
+    {
+      advice:
+        'Build it `FROM rollcall/webapp`, or copy rollcall/runtime into it: see the Compose guide in the manual.',
+    },
+  );
 }

@@ -39,3 +39,25 @@ export async function driftWarnings(
     ];
   });
 }
+
+/**
+ * Newer versions of Compose recreate a changed network before they create any container, and stop its members for that.
+ *
+ * @throws CliError `COMPOSE_UNFIT`, `COMPOSE_FAILED`
+ */
+export async function requireStableNetworks(
+  services: readonly string[],
+  compose: Compose,
+  { name, engine }: DeployContext,
+): Promise<void> {
+  const [, network] =
+    /Network (\S+)\s+Remov/.exec(await compose.dryRun(services, name, engine.variables)) ?? [];
+  if (network === undefined) return;
+  throw new CliError(
+    'COMPOSE_UNFIT',
+    `Compose would recreate the network ${network}, which stops its containers`,
+    {
+      advice: 'Apply that change with `docker compose up -d`, with downtime.',
+    },
+  );
+}

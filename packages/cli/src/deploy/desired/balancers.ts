@@ -1,7 +1,7 @@
 import type { Route } from '@rollcall/membership';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { servesDns } from '../../engine/balancer-ports.ts';
-import type { ImageHost } from '../../images/obtain.ts';
+import { DEFERRED_IMAGE, type ImageHost } from '../../images/obtain.ts';
 import { requireNodeImage } from '../../images/require-image.ts';
 import type { DesiredContainer, Environment, Spec } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
@@ -53,9 +53,13 @@ export async function desiredBalancers(
   const env = changedEnvironment(variables, before?.env);
   const volumes = balancerVolumes(options, before);
   const imageId = await requireNodeImage(engine, image, host);
-  await requireAddresses(options, imageId, engine);
+  // The host is examined with a container of that image.
+  const hasImage = imageId !== DEFERRED_IMAGE;
+  if (hasImage) await requireAddresses(options, imageId, engine);
   const allRoutes = [...routes, ...containers.flatMap(({ spec }) => spec?.routes ?? [])];
-  const bind = await usableBind(options.bind, imageId, { name, engine }, host.progress);
+  const bind = hasImage
+    ? await usableBind(options.bind, imageId, { name, engine }, host.progress)
+    : options.bind;
   const first = firstBalancerPorts({ ...options, bind }, routes, found, allRoutes);
   const userOf = portUser(engine, all, name);
   if (servesDns(env)) await requireDnsPort(first.bind, userOf);

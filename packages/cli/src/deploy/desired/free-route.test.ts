@@ -2,15 +2,15 @@ import { describe, expect, it } from 'vitest';
 import type { Engine } from '../../engine/engine.ts';
 import type { FoundContainer } from '../../model/container.ts';
 import { foundBalancer, foundContainer } from '../../model/test-containers.ts';
-import type { DesiredNodes } from '../reconcile/plan-nodes.ts';
+import type { Workload } from '../plan/workload.ts';
 import { requireFreeRoute } from './free-route.ts';
 
-const desired = (service: string, routes?: readonly string[]): DesiredNodes => ({
+const desired = (service: string, routes?: readonly string[]): Workload => ({
   service,
   count: 1,
   prefix: 's',
   imageId: 'i',
-  replace: true,
+  role: 'backend', dependsOn: [],
   atATime: 1,
   spec: { image: 'my-app', env: {}, service, ...(routes && { routes }) },
 });
@@ -29,7 +29,7 @@ function engine(service: string, routes: readonly string[], variables: Record<st
 }
 
 const containers = [foundBalancer('ha'), foundContainer('s1')];
-const check = (service: DesiredNodes, at: Engine, all = containers) =>
+const check = (service: Workload, at: Engine, all = containers) =>
   requireFreeRoute([service], { containers: all, engine: at });
 
 it('rejects a new service without a route when another one gets all requests', async () => {
@@ -42,7 +42,7 @@ it('rejects a new service without a route when another one gets all requests', a
 });
 
 describe('accepts a service', () => {
-  it.each<[string, DesiredNodes, Engine, FoundContainer[]?]>([
+  it.each<[string, Workload, Engine, FoundContainer[]?]>([
     ['with a route', desired('shop', ['/shop']), engine('web', ['/'])],
     ['with that route on purpose', desired('shop', ['/']), engine('web', ['/'])],
     ['with a route of the image', desired('shop'), engine('web', ['/'], { ROLLCALL_ROUTE: '/shop' })],

@@ -1,11 +1,12 @@
 import { DEFAULT_ROUTE } from '@rollcall/membership';
+import { routesVariable } from '../../model/service-variables.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { balancerViews, readBalancers } from '../../cluster/node-status.ts';
 import type { Environment } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
 import { serviceNodes } from '../../model/nodes.ts';
-import { NO_PORT, routesVariable } from '../../model/service-variables.ts';
-import type { DesiredNodes } from '../reconcile/plan-nodes.ts';
+import { NO_PORT } from '../../model/service-variables.ts';
+import type { Workload } from '../plan/workload.ts';
 
 /**
  * Rejects a new service without a route if another service holds the default route, because it would receive no
@@ -14,7 +15,7 @@ import type { DesiredNodes } from '../reconcile/plan-nodes.ts';
  * @throws CliError `ROUTE_REFUSED`
  */
 export async function requireFreeRoute(
-  services: readonly DesiredNodes[],
+  services: readonly Workload[],
   { containers, engine }: Pick<Cluster, 'containers' | 'engine'>,
 ): Promise<void> {
   for (const { service, count, spec } of services) {

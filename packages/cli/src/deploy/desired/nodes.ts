@@ -5,7 +5,7 @@ import { currentPrefix, groupBySlot, newestNode, serviceNames, serviceNodes } fr
 import type { RunOptions } from '../../model/run-options.ts';
 import { withoutRunSettings } from '../../model/run-settings.ts';
 import { DEFAULT_SERVICE, NO_PORT } from '../../model/service-variables.ts';
-import type { DesiredNodes } from '../reconcile/plan-nodes.ts';
+import type { Workload } from '../plan/workload.ts';
 import { changedEnvironment } from './environment.ts';
 import { changedRunSettings } from './run-settings.ts';
 
@@ -50,7 +50,7 @@ export function desiredNodes(
   service: string,
   options: NodeOptions,
   containers: readonly FoundContainer[],
-): Pick<DesiredNodes, 'service' | 'count' | 'prefix' | 'spec'> {
+): Pick<Workload, 'service' | 'count' | 'prefix' | 'spec'> {
   const before = newestNode(containers, service)?.spec;
   const { image = before?.image ?? DEFAULT_NODES.image, env: set, unset } = options;
   const original = specBefore(containers, service);

@@ -16,11 +16,11 @@ it('a service whose image is gone does not keep the others from being upgraded',
     foundContainer(`${service}1`, { service, spec: { image: service, service, env: {} } }),
   );
   const progress = recordedProgress();
-  const { services } = await upgradedCluster(
+  const { workloads } = await upgradedCluster(
     { name: 'app', engine: engine as Engine, containers },
     {},
     { progress },
   );
-  expect(services).toMatchObject([{ service: 'shop', imageId: 'new' }]);
+  expect(workloads).toMatchObject([{ service: 'shop', imageId: 'new' }]);
   expect(progress.lines.join('')).toContain('gone is skipped');
 });

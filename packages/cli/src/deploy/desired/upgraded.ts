@@ -7,9 +7,8 @@ import { MADE_FROM, mayHaveForeignRuntime, nodeImage, RUNTIME_IMAGE } from '../.
 import { type DesiredContainer, type FoundContainer, isLive } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
 import { regularBalancers, serviceNames } from '../../model/nodes.ts';
-import type { Pacing } from '../reconcile/batches.ts';
-import type { DesiredCluster } from '../reconcile/plan.ts';
-import type { DesiredNodes } from '../reconcile/plan-nodes.ts';
+import type { DesiredApp } from '../plan/desired.ts';
+import type { Strategy, Workload } from '../plan/workload.ts';
 import { withConnectivity } from './balancers.ts';
 import { desiredNodes } from './nodes.ts';
 
@@ -20,11 +19,11 @@ import { desiredNodes } from './nodes.ts';
  */
 export async function upgradedCluster(
   { name, engine, containers }: Omit<Cluster, 'all'>,
-  rollout: Pacing,
+  strategy: Strategy,
   host: ImageHost,
-): Promise<DesiredCluster> {
+): Promise<DesiredApp> {
   for (const image of await usedOwnImages(containers, engine)) await obtainImage(engine, image, host);
-  const services = serviceNames(containers).map(async (service): Promise<DesiredNodes[]> => {
+  const services = serviceNames(containers).map(async (service): Promise<Workload[]> => {
     const desired = desiredNodes(service, {}, containers);
     const imageId = await nodeImage(engine, desired.spec, host).catch((error: unknown) => {
       if (!(error instanceof CliError && error.code === 'IMAGE_ABSENT')) throw error;
@@ -35,7 +34,7 @@ export async function upgradedCluster(
     });
     // It could not be wrapped again, so the service stays as it is.
     if (imageId === undefined || (await mayHaveForeignRuntime(engine, imageId))) return [];
-    return [{ ...desired, imageId, replace: true, ...rollout }];
+    return [{ ...desired, imageId, role: 'backend', dependsOn: [], strategy }];
   });
   const found = regularBalancers(containers);
   const specs = withConnectivity(
@@ -48,7 +47,7 @@ export async function upgradedCluster(
   const sidecars = containers.filter((each) => each.spec?.app && isLive(each));
   return {
     ...(areKnown && { balancers: await unchanged(balancers, engine, host) }),
-    services: (await Promise.all(services)).flat(),
+    workloads: (await Promise.all(services)).flat(),
     sidecars: await unchanged(sidecars, engine, host),
   };
 }

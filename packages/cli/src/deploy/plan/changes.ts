@@ -38,6 +38,10 @@ export interface ServiceChange extends ServiceKey {
   readonly spec?: Spec | undefined;
 }
 
+export function otherChange(action: string, subject: string, ...details: string[]): Change {
+  return { kind: 'other', action, subject, details };
+}
+
 export function serviceChanges(changes: readonly Change[]): ServiceChange[] {
   return changes.filter((change) => change.kind === 'service');
 }

@@ -6,6 +6,9 @@ import type { CliError } from '../../model/errors.ts';
 import type { Progress } from '../../model/progress.ts';
 import type { DeployContext } from '../context.ts';
 import type { Change } from './changes.ts';
+import type { Step } from './steps.ts';
+import type { Teardown } from './teardown.ts';
+import type { DesiredTraffic } from './traffic.ts';
 import type { ServiceKey, Strategy, Workload } from './workload.ts';
 
 /** What a command wants the cluster to be. Whatever it omits stays as it is. */
@@ -30,6 +33,12 @@ export interface DesiredApp {
   readonly secrets?: SecretTexts | undefined;
   /** The named volumes that the workloads need. */
   readonly volumes?: readonly VolumeDefinition[];
+  readonly traffic?: DesiredTraffic;
+  readonly drainedHost?: { readonly name: string; readonly isDrained: boolean };
+  /** Removes the whole cluster, or the service in `obsolete`. */
+  readonly teardown?: Teardown;
+  /** The steps for containers that another program defines and creates, such as Compose. */
+  readonly unmanaged?: readonly Step[];
   readonly record?: ReleaseRecord;
 }
 

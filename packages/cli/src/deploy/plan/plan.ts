@@ -14,6 +14,8 @@ import { planRestart } from './restart.ts';
 import type { Scheduler } from './scheduler.ts';
 import { type Planning, planServices } from './services.ts';
 import { call, removal, type Step, startedBy } from './steps.ts';
+import { planTeardown } from './teardown.ts';
+import { planTraffic } from './traffic.ts';
 import { containersOf, isSameService, type Workload } from './workload.ts';
 
 export interface Plan {
@@ -28,7 +30,15 @@ export function plan(
   desired: DesiredApp,
   { watchMs, scheduler }: { readonly watchMs: number; readonly scheduler?: Scheduler | undefined },
 ): Plan {
-  const { workloads = [], obsolete = [], sidecars = [], record } = desired;
+  const {
+    workloads = [],
+    obsolete = [],
+    sidecars = [],
+    traffic = {},
+    unmanaged = [],
+    teardown,
+    record,
+  } = desired;
   const { containers, leaving, failedJobs } = observed;
   const names = new Names([...containers, ...leaving].map(({ node }) => node));
   const planning = { desired, observed, scheduler, watchMs, names };
@@ -37,11 +47,14 @@ export function plan(
     ...planServices(differing, planning),
     ...planSidecars(sidecars, observed),
     ...planRestart(planning),
+    ...planTraffic(traffic),
+    ...unmanaged,
   ];
+  if (teardown) return asPlan([planTeardown(teardown, main, scheduler)]);
 
   const changing = workloads.filter((each) => differing.some((change) => isSameService(change, each)));
   const changes = changesIn(main);
-  const steps: Step[] = [
+  return asPlan([
     ...(scheduler?.prepare() ?? []),
     ...(record
       ? [{ operations: [call('begin', () => record.begin(changes))], release: 'begin' as const }]
@@ -53,10 +66,10 @@ export function plan(
       ? [{ operations: [call('commit', (context) => record.commit(context))], release: 'commit' as const }]
       : []),
     ...(scheduler?.settle() ?? []),
-  ];
-  return { steps, changes: changesIn(steps) };
+  ]);
 }
 
+const asPlan = (steps: readonly Step[]): Plan => ({ steps, changes: changesIn(steps) });
 const changesIn = (steps: readonly Step[]) => steps.flatMap(({ changes = [] }) => changes);
 
 /** Whatever can fail without touching a running container comes first. */

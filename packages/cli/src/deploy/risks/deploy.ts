@@ -1,31 +1,31 @@
 /** The risks of a deploy from an app file, and of a rollback. */
+
 import { allContainers, type Cluster } from '../../cluster/cluster.ts';
 import type { Spec } from '../../model/container.ts';
 import type { Project } from '../app/file/project.ts';
 import { mappingAt } from '../app/file/values.ts';
 import { parseWritten } from '../app/file/yaml.ts';
 import type { PreparedImage } from '../app/images.ts';
-import type { AppPlan, LoadedApp } from '../app/plan.ts';
+import type { LoadedApp } from '../app/read-app.ts';
 import type { RolloutOptions } from '../context.ts';
-import type { Change } from '../converge/changes.ts';
-import { containersOf, serviceContainers } from '../converge/target.ts';
+import { type ServiceChange, serviceChanges } from '../plan/changes.ts';
+import type { CheckedPlan } from '../plan/checked-plan.ts';
+import { containersOf, serviceContainers } from '../plan/workload.ts';
 import type { History } from '../releases/history.ts';
 import { portRisks } from './ports.ts';
 import { type Risk, riskyChanges } from './risk.ts';
 import { abandonedMounts, dataRisks, removalText } from './services.ts';
 import { commitRisks, fileRisks, readOwnership, takeoverRisk } from './source.ts';
 
-type ServicePlan = Pick<AppPlan, 'targets' | 'changes'>;
-
 export async function deployRisks(
   loaded: LoadedApp,
-  plan: AppPlan,
+  plan: CheckedPlan,
   images: ReadonlyMap<string, PreparedImage>,
   { cluster, history }: { readonly cluster: Cluster; readonly history: History },
   options: RolloutOptions,
 ): Promise<Risk[]> {
   const { app, project } = loaded;
-  const { targets, changes, balancers } = plan;
+  const { workloads: targets = [], balancers = [] } = plan.desired;
   const removals = removedServices(plan, cluster).map(({ service, action }) => {
     const why = action === 'remove' ? whyUnlisted(service, project) : 'it has 0 replicas';
     return removalText(service, why, abandonedMounts(service, targets, cluster));
@@ -34,36 +34,39 @@ export async function deployRisks(
     const config = images.get(service)?.config;
     return config && Object.keys(config.Volumes ?? {});
   };
-  const replaced = changes.filter(({ action }) => action === 'replace').map(({ service }) => service);
+  const replaced = serviceChanges(plan.changes)
+    .filter(({ action }) => action === 'replace')
+    .map(({ service }) => service);
   const renewed = options['renew-anon-volumes'] ? replaced : [];
   const dropsProtection = history.app.isProtected && app.cluster.protect === false;
   return [
     ...(await sourceRisks(loaded, plan, history, removals.length > 0)),
     ...riskyChanges(removals),
     ...(await dataRisks(targets, cluster, { imageVolumes, renewed, left: history.app.left ?? [] })),
-    ...portRisks(runningSpecs(cluster), [...startedSpecs(plan), ...balancers]),
+    ...portRisks(runningSpecs(cluster), [...startedSpecs(plan), ...balancers.map(({ spec }) => spec)]),
     ...riskyChanges(dropsProtection ? [`${app.name} is no longer protected`] : []),
   ];
 }
 
 /** A rollback is expected to remove newer services, so only their data makes that a risk. */
-export async function rollbackRisks(plan: ServicePlan, release: number, cluster: Cluster): Promise<Risk[]> {
+export async function rollbackRisks(plan: CheckedPlan, release: number, cluster: Cluster): Promise<Risk[]> {
+  const { workloads = [] } = plan.desired;
   const removals = removedServices(plan, cluster).flatMap(({ service }) => {
-    const abandoned = abandonedMounts(service, plan.targets, cluster);
+    const abandoned = abandonedMounts(service, workloads, cluster);
     return abandoned.length > 0
       ? [removalText(service, `release ${release} does not have it`, abandoned)]
       : [];
   });
   return [
     ...riskyChanges(removals),
-    ...(await dataRisks(plan.targets, cluster)),
+    ...(await dataRisks(workloads, cluster)),
     ...portRisks(runningSpecs(cluster), startedSpecs(plan)),
   ];
 }
 
 async function sourceRisks(
   { app, checkout, provenance }: LoadedApp,
-  { changes, balancerChanges }: AppPlan,
+  { changes }: CheckedPlan,
   history: History,
   removesServices: boolean,
 ): Promise<Risk[]> {
@@ -74,18 +77,18 @@ async function sourceRisks(
   const transfer = riskyChanges(
     owner ? [`${app.name} was deployed from ${owner.location}, which may be another repository`] : [],
   );
-  if (changes.length + balancerChanges.length === 0) return transfer;
+  if (changes.length === 0) return transfer;
   const running = history.lastFromFile;
   return [...transfer, ...(await commitRisks(checkout, running)), ...fileRisks(provenance, running)];
 }
 
 /** Jobs have done their work, and a service that changes its role is only replaced. */
-function removedServices({ changes, targets }: ServicePlan, cluster: Cluster): Change[] {
+function removedServices({ changes, desired }: CheckedPlan, cluster: Cluster): ServiceChange[] {
   const containers = serviceContainers(cluster);
-  return changes
+  return serviceChanges(changes)
     .filter(({ service, role, action, count }) =>
       action === 'remove'
-        ? !targets.some((each) => each.service === service)
+        ? !desired.workloads?.some((each) => each.service === service)
         : role === 'plain' && count === 0,
     )
     .filter((change) => containersOf(change, containers).some(({ spec }) => !spec?.isJob));
@@ -104,6 +107,6 @@ function runningSpecs(cluster: Cluster): Spec[] {
   return allContainers(cluster).flatMap(({ spec }) => spec ?? []);
 }
 
-function startedSpecs({ targets }: ServicePlan): Spec[] {
-  return targets.filter(({ count }) => count > 0).map(({ spec }) => spec);
+function startedSpecs({ desired: { workloads = [] } }: CheckedPlan): Spec[] {
+  return workloads.filter(({ count }) => count > 0).map(({ spec }) => spec);
 }

@@ -1,28 +1,17 @@
-import { allContainers, type Cluster } from '../../cluster/cluster.ts';
+import { allContainers } from '../../cluster/cluster.ts';
 import { abbreviate } from '../../model/abbreviate.ts';
 import { counted } from '../../model/counted.ts';
 import { isAnonymous } from '../../model/mounts.ts';
-import { externalVolumes, type KeptVolume, unusedVolumes } from '../volumes/unused.ts';
+import { removedBy, type Teardown, vacatedVolumes } from '../plan/teardown.ts';
+import type { KeptVolume } from '../volumes/unused.ts';
 import { mountName } from './data.ts';
 import { type Risk, riskyChanges } from './risk.ts';
 
-export interface Teardown {
-  /** Undefined for the whole cluster. */
-  readonly service: string | undefined;
-  readonly deletesVolumes: boolean;
-  /** The number of releases in the history. */
-  readonly releases: number;
-}
-
 /** The risks of `rollcall down`. For a local cluster from `rollcall up`, only deleted data counts. */
-export function downRisks({ service, deletesVolumes, releases }: Teardown, cluster: Cluster): Risk[] {
-  const all = allContainers(cluster);
-  const removed = all.filter((each) => service === undefined || each.service === service);
-  const external = externalVolumes(all);
-  const unused = unusedVolumes(
-    removed,
-    all.filter((each) => !removed.includes(each)),
-  ).filter(({ source }) => !external.includes(source));
+export function downRisks(teardown: Teardown): Risk[] {
+  const { cluster, service, deletesVolumes } = teardown;
+  const releases = teardown.history.releases.length;
+  const [all, removed, unused] = [allContainers(cluster), removedBy(teardown), vacatedVolumes(teardown)];
   const deletions = (deletesVolumes ? unused : []).map(
     (volume): Risk => ({ kind: 'deletion', text: `${volumeText(volume)} will be deleted with all its data` }),
   );

@@ -5,13 +5,13 @@ import type { Cluster } from '../../cluster/cluster.ts';
 import type { FoundContainer, Spec } from '../../model/container.ts';
 import { isAnonymous, type Mount } from '../../model/mounts.ts';
 import type { RolloutOptions } from '../context.ts';
-import { countOf } from '../converge/changes.ts';
-import { containersOf, type ServiceTarget, serviceContainers } from '../converge/target.ts';
+import { countOf } from '../plan/changes.ts';
+import { containersOf, serviceContainers, type Workload } from '../plan/workload.ts';
 import type { ServiceData } from '../releases/app-record.ts';
 import { type DataChange, hiddenData, mountName, plannedMounts, sharedData, writtenMounts } from './data.ts';
 import { type Risk, riskyChanges } from './risk.ts';
 
-type Target = Pick<ServiceTarget, 'service' | 'role' | 'spec' | 'count'>;
+type Target = Pick<Workload, 'service' | 'role' | 'spec' | 'count'>;
 
 export interface DataOptions {
   /** Returns the VOLUME paths of an image that the cluster's engine may not have yet; undefined if they are unknown. */
@@ -24,13 +24,12 @@ export interface DataOptions {
 
 /** The risks of a command that specifies nodes by its options. */
 export async function nodeRisks(
-  services: readonly Omit<Target, 'role'>[],
+  services: readonly Target[],
   cluster: Cluster,
   options: RolloutOptions,
 ): Promise<Risk[]> {
   const renewed = options['renew-anon-volumes'] ? services.map(({ service }) => service) : [];
-  const targets = services.map((each): Target => ({ ...each, role: 'backend' }));
-  return await dataRisks(targets, cluster, { renewed });
+  return await dataRisks(services, cluster, { renewed });
 }
 
 /** The risks of a successor that Compose has already created, together with its volumes. */

@@ -10,7 +10,7 @@ import { serviceFlag } from '../../model/flags.ts';
 import { commandOf, type LocalImage, portsOf, variablesOf } from '../../model/image-config.ts';
 import { commandLine, msg, type Text } from '../../model/message.ts';
 import { NO_PORT } from '../../model/service-variables.ts';
-import type { ImageHost } from '../obtain.ts';
+import { DEFERRED_IMAGE, type ImageHost } from '../obtain.ts';
 import { requireImage } from '../require-image.ts';
 import { architectureWarning } from './architecture.ts';
 import { chooseTag } from './wrap-tag.ts';
@@ -53,6 +53,7 @@ export async function nodeImage(
   host: ImageHost,
 ): Promise<string> {
   const id = await requireImage(engine, image, host);
+  if (id === DEFERRED_IMAGE) return id;
   if (await engine.hasRuntime(image)) {
     const current = (await rewrapIfStale(engine, image, host)) ?? id;
     if (await mayHaveForeignRuntime(engine, current)) {
@@ -118,9 +119,11 @@ async function wrapNow(engine: Engine, name: string, options: WrapOptions): Prom
   const label = { finishedId: image.id, runtimeId, dockerfile: recipe.dockerfile, tag, inputs, isAutomatic };
   const existing = await findWrapped(engine, listed, label);
   if (existing !== undefined) {
-    if ((await engine.imageId(tag)) !== existing) await engine.tagImage(existing, tag);
+    if (!options.host.deferredImages && (await engine.imageId(tag)) !== existing)
+      await engine.tagImage(existing, tag);
     return { id: existing, tag, isReused: true };
   }
+  if (isDeferred()) return original;
   const id = await engine.buildImage(
     tag,
     recipe,
@@ -154,7 +157,9 @@ async function rewrapIfStale(engine: Engine, name: string, host: ImageHost): Pro
   const made = await engine.finishedImage(name);
   const label = parseWrapLabel(made?.config.Labels);
   if (!made || label?.tag !== name) return undefined;
-  const currentRuntime = await engine.imageId(RUNTIME_IMAGE);
+  const currentRuntime = host.deferredImages?.has(RUNTIME_IMAGE)
+    ? DEFERRED_IMAGE
+    : await engine.imageId(RUNTIME_IMAGE);
   if (currentRuntime === undefined || (currentRuntime === label.runtimeId && label.hasLocalRuntime))
     return undefined;
   // After a fully cached rebuild, the original has the same name and content, but another ID.
