@@ -1,5 +1,5 @@
 import { requireCluster } from '../cluster/lookup.ts';
-import { serviceContainers } from '../deploy/converge/target.ts';
+import { serviceContainers } from '../deploy/plan/workload.ts';
 import { History, KEPT_RELEASES } from '../deploy/releases/history.ts';
 import { runsRelease } from '../deploy/releases/release.ts';
 import { msg, suggest } from '../model/message.ts';

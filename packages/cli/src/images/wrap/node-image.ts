@@ -10,7 +10,7 @@ import { serviceFlag } from '../../model/flags.ts';
 import { commandOf, type LocalImage, portsOf, variablesOf } from '../../model/image-config.ts';
 import { commandLine, msg, type Text } from '../../model/message.ts';
 import { NO_PORT } from '../../model/service-variables.ts';
-import { DEFERRED_IMAGE, type ImageHost } from '../obtain.ts';
+import { DEFERRED_IMAGE, defer, type ImageHost } from '../obtain.ts';
 import { requireImage } from '../require-image.ts';
 import { architectureWarning } from './architecture.ts';
 import { chooseTag } from './wrap-tag.ts';
@@ -96,6 +96,10 @@ async function wrapNow(engine: Engine, name: string, options: WrapOptions): Prom
   // `nodeImage` has just done this.
   if (!options.isAutomatic) await requireImage(engine, name, options.host);
   const runtimeId = await requireImage(engine, RUNTIME_IMAGE, options.host);
+  // A dry run plans with the original, which has the same volumes and variables.
+  const original = { id: name, tag: name, isReused: true };
+  const isDeferred = () => defer(name, `add the Rollcall runtime to ${name}`, options.host);
+  if (runtimeId === DEFERRED_IMAGE && isDeferred()) return original;
   const [image, content, runtime, listed] = await Promise.all([
     engine.finishedImage(name),
     requireContent(engine, name),
