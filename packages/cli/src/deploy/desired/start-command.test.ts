@@ -3,21 +3,18 @@ import { startCommand } from '../../cluster/overview/problem.ts';
 import type { Engine } from '../../engine/engine.ts';
 import { foundBalancer, foundContainer } from '../../model/test-containers.ts';
 import { withServiceNames } from '../app/service-names.ts';
-import { planRestart } from '../plan/restart.ts';
 import { selectTargets } from './restart-targets.ts';
 
 const spec = { image: 'shop', env: {}, service: 'web', isFromFile: true } as const;
 
-it('suggests `restart` for a stopped node of an app file, which replaces it', () => {
+it('suggests `restart` for a stopped node of an app file, which accepts it', () => {
   const node = foundContainer('s1', { state: 'exited', spec });
   expect(String(startCommand(node))).toBe('rollcall restart s1');
   const targets = selectTargets(
     { name: 'rollcall', engine: {} as Engine, containers: [node], all: [] },
     's1',
   );
-  expect(planRestart(targets, [node], { atATime: undefined, order: undefined })).toMatchObject([
-    { batches: [{ old: [node], create: [{ spec }] }] },
-  ]);
+  expect(targets).toEqual([node]);
 });
 
 it('suggests `up` only without an app file', () => {

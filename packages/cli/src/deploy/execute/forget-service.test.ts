@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import type { Engine, ExecResult } from '../../engine/engine.ts';
 import { containerLabels } from '../../model/labels.ts';
 import { engineContainer } from '../../model/test-containers.ts';
+import { recordedProgress } from '../../model/test-progress.ts';
 import { forgetService } from './forget-service.ts';
 
 const ha = engineContainer('rollcall-ha', {
@@ -35,11 +36,24 @@ function engineOf(commands: string[], result: Partial<ExecResult>, showsFor: num
   } as Partial<Engine> as Engine;
 }
 
-const context = { name: 'rollcall', readyTimeoutMs: 0, signal: new AbortController().signal };
+/** Every pause takes a minute of this clock's time. */
+let now = 0;
+const clock = {
+  now: () => now,
+  sleep: async () => {
+    now += 60_000;
+  },
+};
+const context = {
+  name: 'rollcall',
+  clock,
+  progress: recordedProgress(),
+  signal: new AbortController().signal,
+};
 
 it('asks a balancer until it does not show the service any more', async () => {
   const commands: string[] = [];
-  await forgetService('shop', { ...context, engine: engineOf(commands, {}, 2), readyTimeoutMs: 60_000 });
+  await forgetService('shop', { ...context, engine: engineOf(commands, {}, 2) });
   expect(commands).toEqual([
     '/opt/rollcall/bin/forget-service shop',
     '/opt/rollcall/bin/forget-service shop',

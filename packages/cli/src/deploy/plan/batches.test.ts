@@ -4,11 +4,11 @@ import type { Strategy } from './workload.ts';
 
 function sizes(
   count: number,
-  { order = 'start-first', ...pacing }: Strategy = {},
+  { order = 'start-first', ...strategy }: Strategy = {},
   updateParallelism?: number,
 ) {
   const spec = updateParallelism ? { extras: { updateParallelism } } : undefined;
-  return inBatches(Array.from({ length: count }), { ...pacing, order }, spec).map(({ length }) => length);
+  return inBatches(Array.from({ length: count }), { ...strategy, order }, spec).map(({ length }) => length);
 }
 
 it.each([
@@ -23,7 +23,7 @@ it.each([
 });
 
 it('replaces all nodes together if the canary is skipped', () => {
-  expect(sizes(6, { skipsCanary: true })).toEqual([6]);
+  expect(sizes(6, { batches: 'all' })).toEqual([6]);
 });
 
 it.each([false, true])('replaces nodes that stop first one at a time (skipsCanary: %s)', (skipsCanary) => {
@@ -32,6 +32,6 @@ it.each([false, true])('replaces nodes that stop first one at a time (skipsCanar
 
 it("prefers a given size to the service's parallelism, and that to the default", () => {
   expect(sizes(5, { atATime: 3, order: 'stop-first' }, 2)).toEqual([3, 2]);
-  expect(sizes(5, { skipsCanary: true }, 2)).toEqual([2, 2, 1]);
+  expect(sizes(5, { batches: 'all' }, 2)).toEqual([2, 2, 1]);
   expect(sizes(5, {}, 1)).toEqual([1, 1, 1, 1, 1]);
 });

@@ -36,8 +36,8 @@ const outdated = (each: Workload) => running(each, { imageId: 'sha256:0' });
 function stages(targets: Workload[], containers: FoundContainer[], runsHooks = true): string[] {
   const options = { hasBalancer: containers.length > 0, runsHooks };
   return planStages(targets, planChanges(targets, [], containers), options).map((stage) => {
-    if (stage.do === 'services') return stage.targets.map(({ service }) => service).join('+');
-    return stage.do === 'balancers' ? stage.do : `hook of ${stage.target.service}`;
+    if ('hookOf' in stage) return `hook of ${stage.hookOf.service}`;
+    return stage.balancers ? 'balancers' : stage.workloads.map(({ service }) => service).join('+');
   });
 }
 

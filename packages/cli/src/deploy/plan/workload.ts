@@ -46,11 +46,12 @@ export function serviceContainers(cluster: Pick<Cluster, 'name' | 'containers' |
   return [...cluster.containers.filter(isScalable), ...plainContainers(cluster)];
 }
 
+/** Sidecars are not included, because they follow the user's containers. */
 export function containersOf(
   { service, role }: ServiceKey,
   containers: readonly FoundContainer[],
 ): FoundContainer[] {
-  return containers.filter((each) => each.service === service && each.role === role);
+  return containers.filter((each) => each.service === service && each.role === role && !each.spec?.app);
 }
 
 /** The services that have containers. */

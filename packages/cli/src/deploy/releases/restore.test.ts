@@ -20,8 +20,8 @@ it('returns to a stopped database whose successor with another image never start
   expect(
     await planRestoration(release, { name: 'rollcall', engine: {} as Engine, containers: [], all }),
   ).toMatchObject({
-    targets: [{ spec }],
-    changes: [{ service: 'db', action: 'replace' }],
+    workloads: [{ spec }],
+    differing: [{ service: 'db', action: 'replace' }],
     notes: [],
   });
 });
