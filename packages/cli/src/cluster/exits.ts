@@ -1,6 +1,6 @@
 /** Reads the exits of a node's s6 services, and decides whether the node can still become ready. */
 import { LIVE_SCANDIR, outOfMemoryText } from '@rollcall/handler';
-import type { Engine } from '../engine/engine.ts';
+import type { ContainerLife, Engine } from '../engine/engine.ts';
 import { execProgram } from '../engine/exec-program.ts';
 import type { FoundContainer } from '../model/container.ts';
 import type { CliErrorCode } from '../model/errors.ts';
@@ -139,4 +139,17 @@ export function exitsText({ service, count, how }: Exits): string {
 /** Returns a suffix such as `, 3 times`, or an empty string for a single occurrence. */
 export function timesText(count: number): string {
   return count > 1 ? `, ${count} times` : '';
+}
+
+/** A node exits with 70 if it had to kill its app, and any container with 137 if the engine killed it. */
+const KILLED = [70, 137];
+
+/** Describes a stop that exceeded the grace period, in words that follow the container's name. */
+export function killedText(
+  { role, spec }: FoundContainer,
+  { exitCode, outOfMemory }: ContainerLife,
+): string | undefined {
+  if (!KILLED.includes(exitCode) || outOfMemory || role === 'balancer') return undefined;
+  const key = spec?.isFromFile ? 'stop_grace_period' : 'ROLLCALL_DRAIN_SECONDS';
+  return `did not exit in time and was killed, along with any job in progress. To allow more time, raise ${key}.`;
 }

@@ -49,7 +49,8 @@ export function overviewText(overview: Overview, now: Date, paint: Paint, engine
     ]),
     ...groups,
     others.length > 0 ? `${paint('cyan', 'UNKNOWN SERVICE')}\n${nodesTable(others, titles, now, paint)}` : '',
-    plainTable(overview, now, paint),
+    plainTable('LEAVING', overview.leaving, now, paint),
+    plainTable('PLAIN', overview.plain, now, paint),
     certificatesTable(overview.hosts, now),
     trustNote(overview, paint),
     ...routeNotes(overview, paint),
@@ -117,10 +118,10 @@ function nodesTable(
   ]);
 }
 
-function plainTable({ plain = [] }: Overview, now: Date, paint: Paint): string {
-  if (plain.length === 0) return '';
+function plainTable(kind: string, plain: Overview['plain'], now: Date, paint: Paint): string {
+  if (!plain?.length) return '';
   const lines = plain.map((line) => ({ ...line, phase: null }));
-  return containersTable('PLAIN', lines, now, paint, ['RELEASE', 'SERVICE'], (line) => [
+  return containersTable(kind, lines, now, paint, ['RELEASE', 'SERVICE'], (line) => [
     releaseCell(line),
     line.service,
   ]);

@@ -34,6 +34,8 @@ export interface Overview {
   readonly nodes: readonly NodeLine[];
   /** The containers that are not nodes, such as a database. Absent if there are none. */
   readonly plain?: readonly PlainLine[];
+  /** The workers that were replaced or removed during a job. Absent if there are none. */
+  readonly leaving?: readonly PlainLine[];
   /** Sorted by name. */
   readonly services: readonly ServiceLine[];
   /** Sorted by name. */

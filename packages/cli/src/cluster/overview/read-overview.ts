@@ -1,6 +1,7 @@
 import { type FoundContainer, isLive } from '../../model/container.ts';
-import { plainContainers } from '../../model/labels.ts';
+import { leavingContainers, plainContainers } from '../../model/labels.ts';
 import { allContainers, type Cluster } from '../cluster.ts';
+import { killedText } from '../exits.ts';
 import { readStatus } from '../node-status.ts';
 import { buildOverview, containerLine, type Overview, sharedNodeNames } from './overview.ts';
 import { describeProblem } from './problem.ts';
@@ -9,23 +10,37 @@ import { isHalfReplaced, unfinishedProblems } from './unfinished.ts';
 import { isUntroubled } from './untroubled.ts';
 
 export async function readOverview(cluster: Cluster): Promise<Overview> {
-  const [nodes, plain] = await Promise.all([
+  const [nodes, plain, leaving] = await Promise.all([
     readNodes(cluster),
     Promise.all(plainContainers(cluster).map((each) => observe(cluster, each))),
+    Promise.all(leavingContainers(cluster).map((each) => observeLeaving(cluster, each))),
   ]);
-  const overview = {
-    ...nodes,
-    problems: [...secondWriterProblems(cluster), ...unfinishedProblems(cluster), ...nodes.problems],
-  };
-  if (plain.length === 0) return overview;
-  const lines = plain.map(({ container, exitCode }) => {
-    const { node, service = node } = container;
-    return { node, service, container: containerLine(container, exitCode) };
-  });
-  const problems = plain.flatMap(({ container: { node }, problem }) =>
+  const problems = [...plain, ...leaving].flatMap(({ container: { node }, problem }) =>
     problem === undefined ? [] : [{ node, problem }],
   );
-  return { ...overview, plain: lines, problems: [...overview.problems, ...problems] };
+  return {
+    ...nodes,
+    ...(plain.length > 0 && { plain: plain.map(plainLine) }),
+    ...(leaving.length > 0 && { leaving: leaving.map(plainLine) }),
+    problems: [
+      ...secondWriterProblems(cluster),
+      ...unfinishedProblems(cluster),
+      ...nodes.problems,
+      ...problems,
+    ],
+  };
+}
+
+function plainLine({ container, exitCode }: { container: FoundContainer; exitCode?: number | undefined }) {
+  const { node, service = node } = container;
+  return { node, service, container: containerLine(container, exitCode) };
+}
+
+/** A leaving worker is meant to exit, so its only problem can be a killed job. */
+async function observeLeaving({ engine }: Cluster, container: FoundContainer) {
+  const life = isLive(container) ? undefined : await engine.life(container.id);
+  const killed = life && killedText(container, life);
+  return { container, exitCode: life?.exitCode, problem: killed && `it ${killed}` };
 }
 
 async function readNodes(cluster: Cluster): Promise<Overview> {

@@ -1,6 +1,7 @@
 /** Actions on one container. */
 
 import { allContainers } from '../../cluster/cluster.ts';
+import { killedText } from '../../cluster/exits.ts';
 import { collectSecrets, secretPath } from '../../cluster/secrets.ts';
 import { plainAliases } from '../../engine/extra-options.ts';
 import { healthOverride } from '../../engine/health-file.ts';
@@ -14,7 +15,7 @@ import {
   type OneOff,
 } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
-import { leavingContainers, plainContainers } from '../../model/labels.ts';
+import { isLeaving, leavingContainers, plainContainers } from '../../model/labels.ts';
 import { extraNetworks } from '../../model/networks.ts';
 import { shortImage } from '../../model/release-name.ts';
 import type { DeployContext } from '../context.ts';
@@ -24,9 +25,6 @@ import { inheritedVolumes } from '../volumes/inherited.ts';
 import { inheritState } from './balancer-state.ts';
 import { openPorts } from './holders.ts';
 import type { StepContext } from './step-context.ts';
-
-/** A node exits with 70 if it had to kill its app, and any container with 137 if the engine killed it. */
-const KILLED = [70, 137];
 
 /** Creates a container, and does not start it. @returns its ID */
 export async function create(container: DesiredContainer, context: DeployContext): Promise<string> {
@@ -90,18 +88,15 @@ export async function stop(container: FoundContainer, { engine, progress }: Depl
   const { id, role } = container;
   // The engine would start one that is restarting again, alongside its successor.
   if (container.state === 'restarting') await engine.stop(id);
-  if (!isLive(container)) return '';
+  // A leaving worker may have been killed while no command was waiting for it.
+  if (!isLive(container) && !isLeaving(container)) return '';
   progress.waiting(`${displayName(container)} to finish its requests and stop`);
   await engine.stop(id);
-  const { exitCode, outOfMemory } = await engine.life(id);
-  if (KILLED.includes(exitCode) && !outOfMemory && role !== 'balancer')
-    progress.warn(killedWarning(container));
+  const life = await engine.life(id);
+  const { exitCode } = life;
+  const killed = killedText(container, life);
+  if (killed) progress.warn(`${displayName(container)} ${killed}`);
   return `${role === 'backend' ? 'drained, ' : ''}stopped${exitCode === 0 ? '' : `, ${exitText(exitCode)},`}`;
-}
-
-function killedWarning(container: FoundContainer): string {
-  const key = container.spec?.isFromFile ? 'stop_grace_period' : 'ROLLCALL_DRAIN_SECONDS';
-  return `${displayName(container)} did not exit in time and was killed, along with any job in progress. To allow more time, raise ${key}.`;
 }
 
 /** An interruption is not checked for in between, because it would leave the container stopped. */

@@ -138,8 +138,14 @@ export async function restore(
     else if (container.state !== 'paused') {
       const status = await readStatus(engine, container);
       await setDrained(engine, container, false);
-      // Its app has received the stop signal, and only starts again after its job.
-      if (workerState(status) && status?.phase === 'draining') return [];
+      if (status?.phase === 'draining') {
+        if (workerState(status)) {
+          context.progress.done(displayName(container), 'takes new jobs again after its current one');
+          return [];
+        }
+        // A node of an earlier Rollcall version completes its drain first, which may exceed the ready timeout.
+        await untilIdle(container, context, undefined, (phase) => phase !== 'draining');
+      }
     }
     return wasReady ? [node] : [];
   });
