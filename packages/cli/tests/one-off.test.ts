@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { Stage, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { findTemplate } from '../src/cluster/lookup.ts';
-import { SingleHostOrchestrator } from '../src/deploy/single-host.ts';
 import { connect } from '../src/engine/connect.ts';
 import { TerminalProgress } from '../src/output/terminal-progress.ts';
 import { ClusterUnderTest, lostDuring } from './cluster-under-test.ts';
+import { openContext, runBeforeDeploy } from './executor.ts';
 import { Shell } from './shell.ts';
 
 const DOCKERFILE = `FROM rollcall/webapp AS source
@@ -51,24 +51,17 @@ describe('a job', () => {
     const interrupt = new AbortController();
     let output = '';
     const progress = new TerminalProgress({ write: (text) => (output += text) });
-    const session = { progress, signal: interrupt.signal };
-    const orchestrator = new SingleHostOrchestrator(await connect(), cluster.name, session);
-    const exitCode = orchestrator.read().then(async (found) => {
-      await orchestrator.finishJobs(found);
-      const current = await orchestrator.read();
-      const { spec, imageId } = findTemplate(current, 'web');
-      return await orchestrator.runJob({ name: 'web-before-deploy', spec, imageId, command }, current, {});
-    });
+    const finished = runBeforeDeploy(command, await openContext(cluster.name, progress, interrupt.signal));
     const printed = (text: string) => until(`the job to print ${text}`, () => output.includes(text));
-    return { exitCode, interrupt, printed, output: () => output };
+    return { finished, interrupt, printed, output: () => output };
   }
 
   it("runs through the image's ENTRYPOINT with the service's settings, and without the gossip key", async () => {
     const script =
       'echo $PREPARED $COLOR $(id -u) $PWD $(cat /run/secrets/token /etc/rollcall/* 2>/dev/null)';
     const job = await startJob('sh', '-c', `${script}; exit 3`);
-    expect(await job.exitCode).toBe(3);
-    expect(job.output()).toBe('yes blue 1234 /app hunter2\n');
+    await expect(job.finished).rejects.toThrow('before-deploy of web exited with code 3');
+    expect(job.output()).toMatch(/^.*running before-deploy.*\nyes blue 1234 \/app hunter2\n$/);
     expect(await oneOffs()).toEqual([]);
   });
 
@@ -81,7 +74,7 @@ describe('a job', () => {
     );
     await first.printed('begun');
     first.interrupt.abort();
-    await expect(first.exitCode).rejects.toThrow();
+    await expect(first.finished).rejects.toThrow();
     const [leftover] = await oneOffs();
     expect(leftover?.State).toBe('running');
     expect((await cluster.ps()).nodes.map(({ node }) => node)).toEqual(Object.keys(nodes));
@@ -95,13 +88,15 @@ describe('a job', () => {
     const second = await startJob('echo', 'second');
     await second.printed('begun');
     await (await connect()).exec(nodes['s1'] ?? '', ['touch', '/data/go']);
-    expect(await second.exitCode).toBe(0);
-    expect(second.output()).toMatch(/begun\nfirst\n.*exited with code 0.*\nsecond\n$/);
+    await second.finished;
+    expect(second.output()).toMatch(
+      /begun\nfirst\n.*exited with code 0.*\n.*running before-deploy.*\nsecond\n.*succeeded.*\n$/,
+    );
   });
 
   it("writes to the anonymous volume of the service's only node, and leaves it in place", async () => {
     const job = await startJob('sh', '-c', 'echo migrated > /scratch/db');
-    expect(await job.exitCode).toBe(0);
+    await job.finished;
     const session = shell('rollcall exec web -- cat /scratch/db');
     await session.exitCode;
     expect(String(session.stdout)).toBe('migrated\n');
@@ -164,12 +159,10 @@ it.each(['exec web -- yes', 'ps'])('`%s` fails when its output does not fit on t
 });
 
 it('`run` removes its container unstarted after an interruption', async () => {
-  const session = { progress: new TerminalProgress(process.stderr), signal: new AbortController().signal };
-  const orchestrator = new SingleHostOrchestrator(await connect(), cluster.name, session);
-  const current = await orchestrator.read();
+  const current = await openContext(cluster.name, new TerminalProgress(process.stderr));
   const signal = AbortSignal.abort(new Error('interrupted'));
   const options = { command: ['sleep', '600'], env: {}, user: undefined, hasTerminal: false, signal };
-  await expect(orchestrator.run(findTemplate(current, 'web'), options, current)).rejects.toThrow(
+  await expect(current.driver.run(findTemplate(current, 'web'), options, current)).rejects.toThrow(
     'interrupted',
   );
   expect(await oneOffs()).toEqual([]);

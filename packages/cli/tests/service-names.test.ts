@@ -1,12 +1,12 @@
 import { AMPLE_TIME, request, Stage, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { findTemplate } from '../src/cluster/lookup.ts';
 import { withServiceNames } from '../src/deploy/app/service-names.ts';
-import { SingleHostOrchestrator } from '../src/deploy/single-host.ts';
-import { connect } from '../src/engine/connect.ts';
+import { execute } from '../src/deploy/execute/execute.ts';
+import { checkedPlan } from '../src/deploy/plan/checked-plan.ts';
 import type { Spec } from '../src/model/container.ts';
 import { recordedProgress } from '../src/model/test-progress.ts';
 import { ClusterUnderTest } from './cluster-under-test.ts';
+import { openContext, runBeforeDeploy } from './executor.ts';
 
 /** Calls the URL in its argument until /tmp/stop exists and once more, and prints each distinct outcome. */
 const CALLER = `
@@ -26,7 +26,6 @@ const CALLER = `
 
 let stage: Stage;
 let cluster: ClusterUnderTest;
-let orchestrator: SingleHostOrchestrator;
 const progress = recordedProgress();
 
 const service = (name: string, more: Partial<Spec> = {}): Spec => ({
@@ -48,21 +47,23 @@ async function deploy(services: readonly Spec[], balancerEnv: Spec['env'] = {}):
   });
   const balancers = await Promise.all(specs.balancers.map(withId));
   const nodes = await Promise.all(specs.services.map(withId));
-  await orchestrator.apply(
+  const context = await openContext(cluster.name, progress);
+  const plan = await checkedPlan(
     {
       balancers: balancers.map((each) => ({ ...each, node: 'ha', role: 'balancer' })),
-      services: nodes.map((each) => {
+      workloads: nodes.map((each) => {
         const name = each.spec.service ?? '';
-        return { ...each, service: name, prefix: name, count: 1, replace: true, atATime: 1 };
+        return { ...each, service: name, prefix: name, count: 1, role: 'backend', dependsOn: [] };
       }),
+      awaitsAll: true,
     },
-    await orchestrator.read(),
-    { 'ready-limit': 600, watch: 0, waitForAll: true },
+    context,
   );
+  await execute(plan, context);
 }
 
 async function inWeb(...command: string[]): Promise<string> {
-  const { engine, containers } = await orchestrator.read();
+  const { engine, containers } = await openContext(cluster.name, progress);
   const node = containers.find((each) => each.service === 'web');
   return (await engine.exec(node?.id ?? '', command))?.stdout.trim() ?? '';
 }
@@ -72,8 +73,6 @@ const callFromWeb = (url: string) => inWeb('node', '--input-type=module', '-e', 
 beforeAll(async () => {
   stage = await Stage.open('service-names');
   cluster = await ClusterUnderTest.open(stage);
-  const session = { progress, signal: new AbortController().signal };
-  orchestrator = new SingleHostOrchestrator(await connect(), cluster.name, session);
   await deploy([web]);
 });
 afterAll(async () => {
@@ -106,13 +105,11 @@ it('loses no call while the callee is deployed', async () => {
 it('follows a replaced balancer, from nodes and from one-off containers', async () => {
   await deploy([web, { ...api, env: { ...api.env, VERSION: '2' } }], { ROLLCALL_STICKY: 'off' });
   expect(await callFromWeb('http://api/')).toBe('api2');
-  const current = await orchestrator.read();
-  const { spec, imageId } = findTemplate(current, 'web');
   const command = [
     'node',
     '-e',
     "fetch('http://api:3000').then((r) => r.json()).then((r) => console.log('from', r.host))",
   ];
-  expect(await orchestrator.runJob({ name: 'job', spec, imageId, command }, current, {})).toBe(0);
+  await runBeforeDeploy(command, await openContext(cluster.name, progress));
   expect(progress.lines.join('')).toContain('from api2');
 });

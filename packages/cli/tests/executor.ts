@@ -1,0 +1,42 @@
+/** For tests that drive the executor without a command. */
+import { findTemplate } from '../src/cluster/lookup.ts';
+import { createContext } from '../src/deploy/context.ts';
+import type { DriverContext } from '../src/deploy/driver.ts';
+import { execute } from '../src/deploy/execute/execute.ts';
+import { finishJobs, runHook } from '../src/deploy/execute/job.ts';
+import { checkedPlan } from '../src/deploy/plan/checked-plan.ts';
+import type { Operation } from '../src/deploy/plan/steps.ts';
+import { DockerDriver } from '../src/deploy/single-host.ts';
+import { connect } from '../src/engine/connect.ts';
+import { systemClock } from '../src/model/async.ts';
+import type { Progress } from '../src/model/progress.ts';
+
+/** Reads a cluster without taking its lock. */
+export async function openContext(
+  cluster: string,
+  progress: Progress,
+  signal: AbortSignal = new AbortController().signal,
+): Promise<DriverContext> {
+  const nothing = async () => undefined;
+  const session = { progress, signal, clock: systemClock, unlock: nothing, relock: nothing };
+  const driver = new DockerDriver(await connect(), cluster, session);
+  return createContext(driver, await driver.read(), session, { 'ready-limit': 600, watch: 0 });
+}
+
+/** Runs a command as the `before-deploy` of the service web, and replaces no node. */
+export async function runBeforeDeploy(beforeDeploy: string[], context: DriverContext): Promise<void> {
+  const { spec, imageId } = findTemplate(context, 'web');
+  const web = {
+    service: 'web',
+    role: 'backend',
+    count: 1,
+    spec: { ...spec, beforeDeploy },
+    imageId,
+    dependsOn: [],
+  } as const;
+  const operations: Operation[] = [
+    { do: 'call', name: 'finish jobs', run: finishJobs },
+    { do: 'call', name: 'before-deploy', run: (step) => runHook(web, step) },
+  ];
+  await execute({ ...(await checkedPlan({}, context)), steps: [{ operations }] }, context);
+}
