@@ -1,9 +1,9 @@
 /** Prunes engines that the tests start themselves. The two image stores remove different tags from an image in use. */
 import { execFile } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { AMPLE_TIME, hostImage, NestedEngine, request, Stage, until } from '@rollcall/testkit';
+import { AMPLE_TIME, dockerTool, hostImage, NestedEngine, request, Stage, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { newestEngineOptions } from './newest-engine.ts';
 import { workspace } from './packed.ts';
@@ -30,7 +30,9 @@ describe.each(['classic', 'containerd'])('with the %s image store', (store) => {
   const served = async () => (await request(`http://127.0.0.1:${host.container.port(PORTS.shop)}/`)).text();
 
   async function rollcall(app: App, ...words: string[]): Promise<string> {
-    const options = { cwd: directory, env: { ...process.env, DOCKER_HOST: host.address } };
+    const plugins = dirname(await dockerTool('docker-compose'));
+    const tools = { DOCKER_CONFIG: dirname(plugins), PATH: [plugins, process.env['PATH']].join(delimiter) };
+    const options = { cwd: directory, env: { ...process.env, ...tools, DOCKER_HOST: host.address } };
     const line = [ROLLCALL, ...words, '--yes', '--file', `${app}.yaml`];
     const { stdout, stderr } = await promisify(execFile)(process.execPath, line, options);
     return stderr + stdout;

@@ -1,5 +1,6 @@
 /** The operations that replace balancers and sidecars under the same names. */
 
+import { keepLogs } from '../../cluster/kept-logs.ts';
 import { all } from '../../model/async.ts';
 import { type FoundContainer, liveBalancers } from '../../model/container.ts';
 import { STAND_IN } from '../../model/names.ts';
@@ -26,6 +27,8 @@ export async function vacate(
   // `reinstate` creates them again.
   for (const { node, role, spec, imageId } of old)
     if (spec) await engine.keepImage(name, { node, role, spec, imageId });
+  // After the stop, this would prolong the time without the container.
+  await keepLogs(context, old);
   const stopped = await all(old, async (each) => (each.role === 'balancer' ? await stop(each, context) : ''));
   // This is the last point to interrupt: without its container, the next command would not know about a node.
   context.signal.throwIfAborted();
