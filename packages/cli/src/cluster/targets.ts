@@ -30,7 +30,7 @@ export function targetNames(cluster: Cluster): string[] {
 /**
  * Returns the first running container that `findTargets` finds.
  *
- * @param preferredHost the Swarm's manager, which needs no further connection
+ * @param preferredHost the host of the cluster's engine, which needs no further connection
  * @throws CliError `NODE_DOWN`, `SERVICE_UNKNOWN`
  */
 export function findRunningTarget(cluster: Cluster, name: string, preferredHost?: string): FoundContainer {

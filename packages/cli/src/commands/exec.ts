@@ -26,7 +26,7 @@ export const exec = defineCommand({
   async run(values, host) {
     const orchestrator = await openCluster(values, host);
     const found = await requireAnyNodes(await orchestrator.read());
-    const container = findRunningTarget(found, values.target, await orchestrator.swarm?.managerName());
+    const container = findRunningTarget(found, values.target, await orchestrator.hosts?.primary());
     await runAttached(values, host, (options) => orchestrator.exec(container, options));
   },
 });

@@ -5,7 +5,7 @@ import { Project } from '../deploy/app/file/project.ts';
 import { DockerEngine } from '../engine/docker-engine.ts';
 import { SwarmApi } from '../engine/swarm/api.ts';
 import { engineContainer } from '../model/test-containers.ts';
-import { connectToOrchestrator } from './open-cluster.ts';
+import { connectToDriver } from './open-cluster.ts';
 import type { CommandHost } from './parser/command.ts';
 import { recordingHost } from './test-host.ts';
 
@@ -34,7 +34,8 @@ function engineIn(Swarm: object, taskCluster = 'shop') {
 async function runsOnSwarm(engine: DockerEngine, wantsSwarm?: boolean): Promise<boolean> {
   const host = recordingHost({ connect: async () => engine }) as unknown as CommandHost;
   const location = { name: 'shop', host: undefined, isFromFile: false };
-  return (await connectToOrchestrator(location, host, wantsSwarm)).orchestrator.swarm !== undefined;
+  const keys = wantsSwarm === undefined ? undefined : { swarm: wantsSwarm ? {} : undefined };
+  return (await connectToDriver(location, host, keys)).driver.hosts !== undefined;
 }
 
 describe("an engine with the cluster's tasks", () => {

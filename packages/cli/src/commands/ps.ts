@@ -35,7 +35,8 @@ export const ps = defineCommand({
       clientAddressWarnings(found),
       upgradeWarnings(found, host),
     ]);
-    if (asJson) host.printJson(overview);
+    const { machines, ...report } = overview;
+    if (asJson) host.printJson({ ...report, swarm: machines });
     else if (overview.nodes.length > 0)
       host.print(overviewText(overview, new Date(), createPaint(stdout), found.engine.host));
     else

@@ -70,7 +70,7 @@ export function createContext<Driver>(
     isRollback: false,
     renewsVolumes: options['renew-anon-volumes'] === true,
     keyFile: async () => {
-      key ??= gossipKey(cluster);
+      key ??= cluster.engine.gossipKey?.() ?? gossipKey(cluster);
       return { path: KEY_FILE, content: `${await key}\n`, mode: 0o400 };
     },
   };

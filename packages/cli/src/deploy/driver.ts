@@ -2,7 +2,7 @@ import type { Cluster } from '../cluster/cluster.ts';
 import type { Overview } from '../cluster/overview/overview.ts';
 import type { LogOptions } from '../engine/engine.ts';
 import type { AttachedProcess, ExecOptions } from '../engine/processes.ts';
-import type { DesiredContainer, FoundContainer } from '../model/container.ts';
+import type { DesiredContainer, FoundContainer, Spec } from '../model/container.ts';
 import type { TemplateContainer } from '../model/nodes.ts';
 import type { DeployContext } from './context.ts';
 import type { DesiredApp } from './plan/desired.ts';
@@ -10,6 +10,8 @@ import type { Scheduler } from './plan/scheduler.ts';
 
 /** Connects one cluster to the kind of engine that it runs on. All methods throw `CliError`. */
 export interface Driver {
+  /** Undefined for a cluster on one host. */
+  readonly hosts?: Hosts;
   /** Reads the nodes that Rollcall manages. A cluster that does not exist has none. */
   read(): Promise<Cluster>;
   /** Reports all nodes, including unmanaged ones, and how the balancers see them. */
@@ -27,4 +29,22 @@ export interface Driver {
 
 export interface DriverContext extends DeployContext {
   readonly driver: Driver;
+}
+
+export interface Hosts {
+  /** Completes "the cluster runs on". */
+  readonly title: string;
+  /** The name of the host that the CLI is connected to. */
+  primary(): Promise<string | undefined>;
+}
+
+/** What a driver for several hosts requires of an app file. It publishes the ports on all addresses. */
+export interface MultiHostRules {
+  /** Maps keys of x-rollcall to what is wrong with them. */
+  keyProblems(keys: {
+    readonly bind?: string | undefined;
+    readonly balancers?: number | undefined;
+  }): Record<string, string>;
+  nameProblem(service: string, others: readonly string[]): string | undefined;
+  secretProblem(spec: Spec, bytes: number): string | undefined;
 }

@@ -29,7 +29,7 @@ export interface ContainerLife {
   readonly outOfMemory: boolean;
   /** Why the engine's last attempt to start it failed. */
   readonly startError?: string;
-  /** What Swarm reports about a task that is not running. */
+  /** What the scheduler reports about a task that is not running. */
   readonly taskStatus?: string;
   /** How often the engine has restarted it automatically. */
   readonly restarts: number;
@@ -108,6 +108,8 @@ export interface Engine extends ImageStore {
   readonly processes: Processes;
 
   readonly volumes: VolumeStore;
+  /** Set if the engine stores the cluster's gossip key. Otherwise, only the containers have it. */
+  gossipKey?(): Promise<string>;
   containers(): Promise<EngineContainer[]>;
   network(name: string): Promise<EngineNetwork | undefined>;
   /** Returns a container's network mode: a network name, `host`, `none` or `container:ID`. */

@@ -112,7 +112,7 @@ export interface FoundContainer {
   readonly spec: Spec | undefined;
   readonly state: ContainerState;
   readonly createdAt: Date;
-  /** The name of its host, in a Swarm. */
+  /** The name of its host, if the cluster has several. */
   readonly host?: string;
   /** The connected networks, including the cluster's. */
   readonly networks: readonly string[];

@@ -11,7 +11,7 @@ export interface EngineContainer {
   readonly labels: Readonly<Record<string, string>>;
   readonly state: ContainerState;
   readonly createdAt: Date;
-  /** The name of its host, in a Swarm. */
+  /** The name of its host, if the cluster has several. */
   readonly host?: string;
   /** The networks that it is connected to. */
   readonly networks: readonly string[];

@@ -14,14 +14,14 @@ const NO_HTTPS_HOST = [
 
 /** Lists rejected routes and settings, unpublished ports, and a missing host name for HTTPS. */
 export function routeNotes(
-  { refusedRoutes, refusedSettings, unpublished, lacksHttpsHost, swarm }: Overview,
+  { refusedRoutes, refusedSettings, unpublished, lacksHttpsHost, machines }: Overview,
   paint: Paint,
 ): Text[] {
   const rejected = refusedRoutes.map(
     ({ by, service, route, reason }) => `${route} for ${service} (at ${by}): it ${reason}`,
   );
   const closed = unpublished.map(({ balancer, service, port }) => {
-    const command = swarm
+    const command = machines
       ? msg`with its route in x-rollcall.route, ${suggest('deploy')}`
       : suggest(`up --publish ${port}`);
     const problem = "it is unreachable from outside the cluster's network";

@@ -267,7 +267,7 @@ it.each([
 
 it('suggests `deploy` for an unpublished port on a Swarm', () => {
   const unpublished = [{ balancer: 'ha', service: 'db', port: 5432 }];
-  const overview = { ...buildOverview('blue', seen), unpublished, swarm: [] };
+  const overview = { ...buildOverview('blue', seen), unpublished, machines: [] };
   expect(String(overviewText(overview, new Date(0), (_colour, text) => text))).toContain(
     'x-rollcall.route, `rollcall deploy` publishes it',
   );

@@ -6,7 +6,7 @@ import { serviceFlag } from '../model/flags.ts';
 import { joinText, msg, suggest, type Text } from '../model/message.ts';
 import { shortImage } from '../model/release-name.ts';
 import { serverName } from '../model/server-name.ts';
-import { DEFAULT_SERVICE, routesVariable } from '../model/service-variables.ts';
+import { DEFAULT_SERVICE } from '../model/service-variables.ts';
 import { certificatesTable, trustNote } from './certificates.ts';
 import { routeNotes } from './notes.ts';
 import { balancerAddresses } from './result-text.ts';
@@ -35,7 +35,7 @@ export function overviewText(overview: Overview, now: Date, paint: Paint, engine
   const others = isPlain(overview) ? [] : nodes.filter(({ service }) => service === null);
   const rejections = refused.map(({ by, name, reason }) => `${name} (at ${by}): ${reason}`);
   const problemLines = [
-    ...(overview.swarm ?? []).flatMap((host) =>
+    ...(overview.machines ?? []).flatMap((host) =>
       host.problems.map((problem) => msg`${host.name}: ${problem}`),
     ),
     ...problems.map(
@@ -127,11 +127,11 @@ function plainTable(kind: string, plain: Overview['plain'], now: Date, paint: Pa
   ]);
 }
 
-function hostsTable({ swarm }: Overview, paint: Paint): string {
-  if (!swarm) return '';
+function hostsTable({ machines }: Overview, paint: Paint): string {
+  if (!machines) return '';
   return table(
     ['HOST', 'STATE', 'ADDRESS', 'DOCKER'],
-    swarm.map(({ name, state, isManager, address, engineVersion }) => [
+    machines.map(({ name, state, isManager, address, engineVersion }) => [
       name,
       paint(state === 'ready' ? 'green' : 'yellow', isManager ? `${state}, manager` : state),
       address,

@@ -116,14 +116,14 @@ export function requestFor(route: string, published: Published, server?: string)
   return `curl ${host === '' ? '' : `-H "Host: ${host}" `}${url(machine, published.http)}${path}`;
 }
 
-/** Lists the host addresses of a balancer; undefined for any other node. In a Swarm, only the manager has the dashboard. */
+/** Lists the host addresses of a balancer; undefined for any other node. Among several hosts, only the manager has the dashboard. */
 export function balancerAddresses(
   { container }: NodeLine,
-  { swarm = [] }: Overview,
+  { machines = [] }: Overview,
   server: string | undefined,
 ): string | undefined {
   if (!container?.published) return undefined;
-  const worker = swarm.find(({ name, isManager }) => name === container.host && !isManager);
+  const worker = machines.find(({ name, isManager }) => name === container.host && !isManager);
   return addressesText(container.published, worker?.address ?? server, !worker);
 }
 

@@ -16,7 +16,6 @@ import {
   type Server,
   type Statuses,
 } from '../node-status.ts';
-import type { SwarmHostLine } from '../swarm/host-lines.ts';
 import { type HostLine, hostLines, lacksHttpsHost } from './hosts.ts';
 import {
   type RejectedRoute,
@@ -27,6 +26,17 @@ import {
   type UnpublishedPort,
   unpublishedPorts,
 } from './services.ts';
+
+export interface MachineLine {
+  readonly name: string;
+  readonly address: string;
+  readonly engineVersion: string;
+  /** A `new` host has joined since the last deploy. */
+  readonly state: 'ready' | 'down' | 'unavailable' | 'new' | 'drained';
+  /** It is the manager with the cluster's volumes and releases. */
+  readonly isManager: boolean;
+  readonly problems: readonly Text[];
+}
 
 /** A cluster's containers and how its balancers see them. `rollcall ps --json` prints this. */
 export interface Overview {
@@ -48,8 +58,8 @@ export interface Overview {
   readonly unpublished: readonly UnpublishedPort[];
   /** Members that a balancer does not use, and why. */
   readonly refused: readonly { readonly by: string; readonly name: string; readonly reason: string }[];
-  /** The machines, if the cluster runs on a Swarm. */
-  readonly swarm?: readonly SwarmHostLine[];
+  /** Absent for a cluster on one host. */
+  readonly machines?: readonly MachineLine[];
   /** The problems that the nodes or the engine report. */
   readonly problems: readonly {
     readonly node: string;
@@ -82,7 +92,7 @@ export interface ContainerLine {
   readonly name: string;
   readonly id: string;
   readonly state: ContainerState;
-  /** The name of its host, in a Swarm. */
+  /** The name of its host, if the cluster has several. */
   readonly host?: string;
   /** Null while it runs. */
   readonly exitCode: number | null;

@@ -67,7 +67,7 @@ function plainProblem(container: FoundContainer, life: ContainerLife): Text | un
 function notStartedText(container: FoundContainer, life: ContainerLife): Text | undefined {
   const { role, state } = container;
   const command = startCommand(container);
-  // A restart policy does not retry a failed start, such as on an overlay network while the Swarm has no leader.
+  // A restart policy does not retry a failed start, such as on an overlay network that is not available yet.
   if (life.startError) return msg`Docker could not start it: ${life.startError}; retry with \`${command}\``;
   if (state === 'created') return msg`it was never started; start it with \`${command}\``;
   const isClean = life.exitCode === 0 || (role === 'plain' && life.exitCode === SIGTERM_EXIT_CODE);
@@ -98,7 +98,7 @@ export function startCommand(container: FoundContainer): Text {
   if (isPlaceholder(container)) return commandLine(`scale 1${serviceFlag(service)}`);
   if (spec?.isJob) return commandLine('deploy');
   if (container.role === 'plain') return commandLine(`restart ${service}`);
-  // A cluster from an app file may run on a Swarm, which rejects `up`. Only its balancers serve names.
+  // A cluster from an app file may run on several hosts, where `up` is rejected. Only its balancers serve names.
   if (spec?.isFromFile) return commandLine(`restart ${node}`);
   if (spec && servesNames(spec.env)) return commandLine('deploy');
   return spec?.app ? commandLine(`add ${spec.app.name}`) : commandLine('up');

@@ -1,24 +1,18 @@
 /** The hosts of a Swarm as `ps` reports them. */
+
 import { excludedHosts } from '../../engine/swarm/placement.ts';
 import type { SwarmEngine } from '../../engine/swarm/swarm-engine.ts';
 import { type FoundContainer, liveBalancers } from '../../model/container.ts';
-import { msg, suggest, type Text } from '../../model/message.ts';
+import { msg, suggest } from '../../model/message.ts';
 import type { SwarmHost } from '../../model/swarm.ts';
+import type { MachineLine } from '../overview/overview.ts';
 import { linkProblem } from './links.ts';
 import { versionProblems } from './versions.ts';
-
-export interface SwarmHostLine extends Pick<SwarmHost, 'name' | 'address' | 'engineVersion'> {
-  /** A `new` host has joined the Swarm since the last deploy. */
-  readonly state: SwarmHost['state'] | 'new' | 'drained';
-  /** It is the manager with the cluster's volumes and releases. */
-  readonly isManager: boolean;
-  readonly problems: readonly Text[];
-}
 
 export async function readHostLines(
   engine: SwarmEngine,
   containers: readonly FoundContainer[],
-): Promise<SwarmHostLine[]> {
+): Promise<MachineLine[]> {
   const [{ hosts, services }, { encrypted = false }] = await Promise.all([
     engine.lastState(),
     engine.settings(),
@@ -53,7 +47,7 @@ export async function readHostLines(
   );
 }
 
-function shownState({ state, isMember, isDrained }: SwarmHost): SwarmHostLine['state'] {
+function shownState({ state, isMember, isDrained }: SwarmHost): MachineLine['state'] {
   if (state !== 'ready') return state;
   return !isMember ? 'new' : isDrained ? 'drained' : state;
 }

@@ -17,6 +17,7 @@ import { regularBalancers } from '../../model/nodes.ts';
 import { serverName } from '../../model/server-name.ts';
 import { SERVICE_NAMES_LABEL, servesNames } from '../../model/service-names.ts';
 import { balancerVolumes, DEFAULT_BALANCER_IMAGE, withConnectivity } from '../desired/balancers.ts';
+import { multiHostRules } from '../open-driver.ts';
 import { UNRESOLVED } from '../plan/workload.ts';
 import { requireAddresses } from '../ports/address.ts';
 import { choosePorts, firstBalancerPorts, requireDnsPort } from '../ports/balancer-ports.ts';
@@ -41,8 +42,8 @@ export async function withUsableBind(
   isDryRun: boolean,
   host: ImageHost,
 ): Promise<App> {
-  const { bind, swarm, 'balancer-image': image = DEFAULT_BALANCER_IMAGE } = app.cluster;
-  if (bind !== DUAL_STACK || swarm) return app;
+  const { bind, 'balancer-image': image = DEFAULT_BALANCER_IMAGE } = app.cluster;
+  if (bind !== DUAL_STACK || multiHostRules(app.cluster)) return app;
   const running = regularBalancers(cluster.containers).find(({ spec }) => spec && servesNames(spec.env));
   if (!running && isDryRun) return app;
   const imageId = running?.imageId ?? (await currentImage(image, cluster.engine, host));
@@ -60,15 +61,15 @@ export async function balancerSpecs(
 ): Promise<Spec[]> {
   const keys = app.cluster;
   const { 'balancer-image': image = DEFAULT_BALANCER_IMAGE, 'balancer-env': env = {} } = keys;
-  const defaults = serverName(keys.host) === undefined && !keys.swarm ? undefined : SERVER_DEFAULTS;
+  const isSingleHost = !multiHostRules(keys);
+  const defaults = serverName(keys.host) === undefined && isSingleHost ? undefined : SERVER_DEFAULTS;
   const routes = app.services.flatMap(({ spec }) => spec.routes ?? []);
   // Services that were added with `rollcall up` keep their published ports.
   const others = containers.flatMap(({ spec }) => (spec?.isFromFile ? [] : (spec?.routes ?? [])));
   const published = containers.flatMap(({ spec }) => Object.keys(spec?.published?.tcp ?? {}).map(Number));
   const httpsPort = keys.https ? 443 : undefined;
   const options = {
-    // Swarm decides by itself on which addresses it publishes.
-    bind: (!keys.swarm && keys.bind) || defaults?.bind,
+    bind: (isSingleHost && keys.bind) || defaults?.bind,
     'stats-bind': keys['stats-bind'],
     http: keys.http ?? defaults?.http,
     https: keys.https,

@@ -8,8 +8,9 @@ import type { DesiredContainer, FoundContainer, Spec } from '../../model/contain
 import { msg, suggest } from '../../model/message.ts';
 import { newestNode } from '../../model/nodes.ts';
 import { DEFAULT_SERVICE } from '../../model/service-variables.ts';
-import { whyPinned } from '../../model/swarm.ts';
 import type { RolloutOptions } from '../context.ts';
+import type { MultiHostRules } from '../driver.ts';
+import { multiHostRules } from '../open-driver.ts';
 import type { DesiredApp } from '../plan/desired.ts';
 import { rejectHandovers, routeHolders } from '../plan/succession.ts';
 import {
@@ -22,7 +23,6 @@ import {
 import { NextRelease } from '../releases/record.ts';
 import { runningImageId } from '../releases/running-image.ts';
 import type { Deployed } from '../releases/transaction.ts';
-import { balancerNames } from '../swarm/balancer-names.ts';
 import { balancerSpecs, desiredAppBalancers } from './balancers.ts';
 import { EXTENSION } from './file/extension.ts';
 import type { Problem } from './file/problems.ts';
@@ -32,8 +32,6 @@ import { fileRecord } from './record.ts';
 import { withServiceNames } from './service-names.ts';
 import { completeSpec } from './service-spec.ts';
 import { requireUsableVolumes } from './volumes.ts';
-
-const SWARM_SECRET_BYTES = 500 * 1024;
 
 export interface FileApp extends DesiredApp {
   readonly workloads: readonly Workload[];
@@ -65,11 +63,9 @@ export async function desiredApp(
     plain: specsOf('plain'),
     balancers: ownBalancers,
   });
-  const { swarm } = app.cluster;
-  const serviceNames = balancerNames(named.services[0]?.serviceNames ?? [], named.plain, cluster.containers);
-  const balancers = swarm ? named.balancers.map((spec) => ({ ...spec, serviceNames })) : named.balancers;
+  const rules = multiHostRules(app.cluster);
   const specs = new Map([...named.services, ...named.plain].map((spec) => [spec.service, spec]));
-  if (swarm) project.reject(named.services.flatMap((spec) => unfitSecrets(spec, completed.secrets)));
+  if (rules) project.reject(named.services.flatMap((spec) => unfitSecrets(spec, completed.secrets, rules)));
   const resolving = app.services.map(async ({ service, role, count, dependsOn }): Promise<Workload[]> => {
     const spec = specs.get(service);
     if (!spec) return [];
@@ -90,7 +86,7 @@ export async function desiredApp(
     ),
   );
   const next = new NextRelease(cluster, history, targets, host.progress);
-  const desired = desiredAppBalancers(balancers, cluster.containers);
+  const desired = desiredAppBalancers(named.balancers, cluster.containers);
   return {
     whole: 'deploy',
     workloads: targets.map((each) => ({
@@ -142,12 +138,13 @@ function takenRoutes(targets: readonly Workload[], others: readonly FoundContain
   );
 }
 
-function unfitSecrets(spec: Spec, texts: SecretTexts): Problem[] {
+function unfitSecrets(spec: Spec, texts: SecretTexts, rules: MultiHostRules): Problem[] {
   const { service = '', secrets = {} } = spec;
-  return Object.entries(whyPinned(spec, []) ? {} : secrets).flatMap(([name, version]) => {
+  return Object.entries(secrets).flatMap(([name, version]) => {
     const bytes = texts.get(version)?.length ?? 0;
-    if (bytes > 0 && bytes < SWARM_SECRET_BYTES) return [];
-    const reason = `has ${name} with ${bytes} bytes, but Swarm needs at least 1 byte and less than 500 KiB`;
+    const problem = rules.secretProblem(spec, bytes);
+    if (!problem) return [];
+    const reason = `has ${name} with ${bytes} bytes, but ${problem}`;
     return [{ path: ['services', service, name.startsWith('/') ? 'configs' : 'secrets'], reason }];
   });
 }

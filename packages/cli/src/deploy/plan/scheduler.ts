@@ -21,4 +21,6 @@ export interface Scheduler {
   remove(service: string): Step[];
   /** Runs after the release is committed. */
   settle(): Step[];
+  /** The steps before and after the removal of a cluster's other containers. */
+  teardown(keepsCertificates: boolean): { readonly first: Step[]; readonly last: Step[] };
 }

@@ -1,5 +1,5 @@
 /** Runs a balancer on every host, behind port holders that stay while it is replaced. */
-import { setTimeout as sleep } from 'node:timers/promises';
+
 import { balancerView, readStatus } from '../../cluster/node-status.ts';
 import { linkProblem } from '../../cluster/swarm/links.ts';
 import { portHolderOptions } from '../../engine/balancer-ports.ts';
@@ -8,27 +8,33 @@ import type { ServiceSpec } from '../../engine/swarm/objects.ts';
 import { withPlacement } from '../../engine/swarm/placement.ts';
 import { endpointPorts, holderTemplate } from '../../engine/swarm/task-template.ts';
 import { labelOf } from '../../engine/swarm/tasks.ts';
-import { type DesiredContainer, type HostPort, liveBalancers } from '../../model/container.ts';
+import { all, poll } from '../../model/async.ts';
+import {
+  type DesiredContainer,
+  type FoundContainer,
+  type HostPort,
+  liveBalancers,
+  type Spec,
+} from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
 import { msg, suggest } from '../../model/message.ts';
 import { addressOf, hostPorts, PORT_LABEL, portHolders } from '../../model/port-holders.ts';
 import { memberLabel } from '../../model/swarm.ts';
-import type { NodeImage } from '../orchestrator.ts';
+import { OTHERS_SERVE } from '../execute/balancer-state.ts';
+import { runSteps } from '../execute/execute.ts';
+import { call } from '../plan/steps.ts';
 import { servingNodes } from '../readiness/serving.ts';
 import { untilReady } from '../readiness/wait.ts';
-import { all } from '../reconcile/all.ts';
-import { OTHERS_SERVE } from '../reconcile/balancer-state.ts';
-import type { SwarmContext } from './context.ts';
+import type { NodeImage, SwarmContext } from './context.ts';
 import { BALANCERS, balancerService, findService, isUpToDate, serviceBase } from './services.ts';
-import { updateServices } from './update.ts';
+import { serviceUpdate } from './update.ts';
 import { removeServices, untilConverged } from './wait.ts';
 
 /** The hosts learn each other's containers by gossip, so a new one may be unreachable at first. */
 const LINK_ATTEMPTS = 3;
 const LINK_PAUSE_MS = 1_000;
 
-/** @returns whether the balancers had to change */
-export async function applyBalancers(desired: NodeImage, context: SwarmContext): Promise<boolean> {
+export async function applyBalancers(desired: NodeImage, context: SwarmContext): Promise<void> {
   const before = await context.engine.state();
   const current = findService(before, context.name, BALANCERS);
   const isChanged = !isUpToDate(current, desired);
@@ -41,13 +47,14 @@ export async function applyBalancers(desired: NodeImage, context: SwarmContext):
   // This precedes the update, after which a resumed command could not tell that the image is new.
   const { Image } = spec.TaskTemplate.ContainerSpec;
   if (Image !== current?.Spec.TaskTemplate.ContainerSpec.Image) await dismissHostsWithout(Image, context);
-  try {
-    if (isChanged) await replaceBalancers(spec, before, context);
-    else await untilConverged([spec], before, context);
-  } finally {
-    if (!context.signal.aborted) await closeUnusedPorts(context);
-  }
-  return isChanged;
+  const update = call('update balancers', () =>
+    isChanged ? replaceBalancers(spec, before, context) : untilConverged([spec], before, context),
+  );
+  const close = call(
+    'close ports',
+    async ({ signal }) => signal.aborted || (await closeUnusedPorts(context)),
+  );
+  await runSteps([{ operations: [update], always: [close] }], context);
 }
 
 /**
@@ -75,10 +82,11 @@ export async function replaceBalancers(
 ): Promise<void> {
   const serving = await servingNodes(context);
   await markServingBalancers(context);
-  await updateServices([spec], before, context, async () => {
+  const verify = call('verify balancers', async () => {
     await untilConverged([spec], before, context);
     await untilBalancersReady(serving, context);
   });
+  await runSteps([serviceUpdate([spec], before, verify, context)], context);
 }
 
 /** A successor finds the mark in its host's state volume, and leaves the clients to its predecessor until it has joined. */
@@ -115,26 +123,26 @@ export async function untilBalancersReady(serving: readonly string[], context: S
 }
 
 /** @throws CliError `HOST_UNREACHABLE` if the overlay network does not carry the traffic of a host */
-export async function requireLinks({ engine, read, signal }: SwarmContext): Promise<void> {
+export async function requireLinks(context: SwarmContext): Promise<void> {
+  const { engine, read } = context;
   const { encrypted = false } = await engine.settings();
-  for (let attempt = 1; ; attempt += 1) {
-    const problems = await all(liveBalancers((await read()).containers), async (balancer) => {
-      const problem = await linkProblem(engine, balancer, encrypted);
-      return problem === undefined ? [] : [{ host: balancer.host, problem }];
-    });
-    const failing = problems.flat();
-    if (failing.length === 0) return;
-    if (attempt === LINK_ATTEMPTS) {
-      const names = failing.map(({ host }) => host).join(', ');
-      throw new CliError('HOST_UNREACHABLE', `the network between the manager and ${names} does not work`, {
-        advice: [
-          ...failing.map(({ host, problem }) => `${host}: ${problem}.`),
-          'To deploy without a host, run `docker node update --availability drain HOST`.',
-        ],
-      });
-    }
-    await sleep(LINK_PAUSE_MS, undefined, { signal });
-  }
+  let attempts = 0;
+  const failing = await poll(context, { everyMs: LINK_PAUSE_MS }, async () => {
+    const links = await all(liveBalancers((await read()).containers), async (balancer) => ({
+      host: balancer.host,
+      problem: await linkProblem(engine, balancer, encrypted),
+    }));
+    const broken = links.filter(({ problem }) => problem !== undefined);
+    return (broken.length === 0 || ++attempts === LINK_ATTEMPTS) && broken;
+  });
+  if (failing.length === 0) return;
+  const names = failing.map(({ host }) => host).join(', ');
+  throw new CliError('HOST_UNREACHABLE', `the network between the manager and ${names} does not work`, {
+    advice: [
+      ...failing.map(({ host, problem }) => `${host}: ${problem}.`),
+      'To deploy without a host, run `docker node update --availability drain HOST`.',
+    ],
+  });
 }
 
 /** A holder keeps its image, because replacing it would close its port. */
@@ -189,4 +197,26 @@ async function closeUnusedPorts(context: SwarmContext): Promise<void> {
     unused.map(({ Spec }) => Spec.Name),
     context,
   );
+}
+
+/**
+ * The names that the balancers of a Swarm carry as network aliases. A change replaces them, so the name of a removed
+ * service stays until another change. That also keeps it resolving for the old nodes that still call it.
+ *
+ * @param wanted the names of the services that must be callable
+ * @param plain the plain containers, whose names must not lead to the balancers
+ */
+export function balancerNames(
+  wanted: readonly string[],
+  plain: readonly Spec[],
+  containers: readonly FoundContainer[],
+): readonly string[] {
+  const taken = plain.flatMap(({ service, extras }) => [service, ...(extras?.aliases ?? [])]);
+  const current = containers.find(({ role }) => role === 'balancer')?.spec?.serviceNames ?? [];
+  if (wanted.every((name) => current.includes(name)) && !current.some((name) => taken.includes(name)))
+    return current;
+  const running = current.filter(
+    (name) => !taken.includes(name) && containers.some(({ service }) => service === name),
+  );
+  return [...new Set([...wanted, ...running])].sort();
 }

@@ -4,6 +4,7 @@ import { versionProblems } from '../../cluster/swarm/versions.ts';
 import { certificatesVolume } from '../../engine/create-options.ts';
 import { SETTINGS_KEY } from '../../engine/swarm/swarm-engine.ts';
 import { presentTasks, REVISION_LABEL } from '../../engine/swarm/tasks.ts';
+import { all } from '../../model/async.ts';
 import { CliError } from '../../model/errors.ts';
 import { CLUSTER_LABEL } from '../../model/labels.ts';
 import { socketsVolume } from '../../model/port-holders.ts';
@@ -14,9 +15,7 @@ import {
   RECREATE_ADVICE,
   type SwarmSettings,
 } from '../../model/swarm.ts';
-import { all } from '../reconcile/all.ts';
 import type { SwarmContext } from './context.ts';
-import type { HostEngines } from './host-engines.ts';
 import { PERMANENT_KEYS } from './keys.ts';
 import { stateVolume } from './services.ts';
 import { removeServices } from './wait.ts';
@@ -80,12 +79,8 @@ export async function pruneSwarm({ engine, images }: SwarmContext): Promise<void
 }
 
 /** Balancers stop first, so that requests in flight complete while the nodes still respond. */
-export async function removeFromSwarm(
-  keepsCertificates: boolean,
-  engines: HostEngines,
-  context: SwarmContext,
-): Promise<void> {
-  const { name, engine, images, progress } = context;
+export async function removeFromSwarm(keepsCertificates: boolean, context: SwarmContext): Promise<void> {
+  const { name, engine, hosts: engines, images, progress } = context;
   const { services, hosts } = await engine.state();
   for (const isGlobal of [true, false]) {
     const group = services.filter(({ Spec }) => (Spec.Mode.Global !== undefined) === isGlobal);

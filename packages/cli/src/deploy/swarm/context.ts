@@ -1,8 +1,17 @@
 import type { SwarmEngine } from '../../engine/swarm/swarm-engine.ts';
-import type { DeployContext } from '../context.ts';
+import type { DesiredContainer } from '../../model/container.ts';
+import type { StepContext } from '../execute/step-context.ts';
+import type { Operation } from '../plan/steps.ts';
+import type { HostEngines } from './host-engines.ts';
 import type { ImageDelivery } from './image-delivery.ts';
 
-export interface SwarmContext extends DeployContext {
+export type NodeImage = Pick<DesiredContainer, 'spec' | 'imageId'>;
+
+export interface SwarmContext extends StepContext {
   readonly engine: SwarmEngine;
+  readonly hosts: HostEngines;
   readonly images: ImageDelivery;
 }
+
+/** Makes an operation that runs with the Swarm's connections. */
+export type Act = (name: string, run: (context: SwarmContext) => Promise<unknown>) => Operation;

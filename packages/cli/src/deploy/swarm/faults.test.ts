@@ -1,10 +1,13 @@
 /** Faults that a real Swarm cannot be driven to at the right moment. */
+
 import { afterEach, expect, it, vi } from 'vitest';
 import type { ServiceSpec } from '../../engine/swarm/objects.ts';
 import { PREFIX_LABEL } from '../../engine/swarm/tasks.ts';
 import type { ImageHost } from '../../images/obtain.ts';
+import { systemClock } from '../../model/async.ts';
 import type { SwarmHost } from '../../model/swarm.ts';
 import { recordedProgress } from '../../model/test-progress.ts';
+import { Journal } from '../execute/step-context.ts';
 import { replaceBalancers } from './balancers.ts';
 import type { SwarmContext } from './context.ts';
 import { spreadNodes } from './hosts.ts';
@@ -53,6 +56,8 @@ function stuckSwarm() {
     read: async () => ({ containers: [] }),
     progress: recordedProgress(),
     signal: controller.signal,
+    clock: systemClock,
+    journal: new Journal(),
   } as unknown as SwarmContext & ImageHost;
   const onWait = (action: () => void) => vi.spyOn(context.progress, 'waiting').mockImplementation(action);
   return { context, api, service, controller, onWait };

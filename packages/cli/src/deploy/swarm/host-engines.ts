@@ -4,11 +4,11 @@ import { DockerEngine } from '../../engine/docker-engine.ts';
 import type { Engine } from '../../engine/engine.ts';
 import { swarmIdentity } from '../../engine/swarm/connect.ts';
 import type { SwarmEngine } from '../../engine/swarm/swarm-engine.ts';
+import { all } from '../../model/async.ts';
 import { CliError } from '../../model/errors.ts';
 import { msg, suggest } from '../../model/message.ts';
 import type { Progress } from '../../model/progress.ts';
 import type { SwarmHost, SwarmSettings } from '../../model/swarm.ts';
-import { all } from '../reconcile/all.ts';
 
 /** The address of a host's engine. By default, it is reached like the manager, at the address that Swarm knows. */
 export function engineAddress(

@@ -1,19 +1,23 @@
 /** Adds hosts to a cluster, drains them, and spreads the nodes over them. */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { SwarmState } from '../../engine/swarm/api.ts';
 import type { Service, ServiceSpec } from '../../engine/swarm/objects.ts';
 import { excludedHosts, misplacedTasks } from '../../engine/swarm/placement.ts';
-import { stateOf } from '../../engine/swarm/tasks.ts';
+import { IMAGE_LABEL, labelOf, stateOf } from '../../engine/swarm/tasks.ts';
 import { didYouMean } from '../../model/closest.ts';
 import { CliError } from '../../model/errors.ts';
 import { msg, suggest } from '../../model/message.ts';
 import { drainedLabel, isActive, isShippedName, memberLabel, type SwarmHost } from '../../model/swarm.ts';
+import { runSteps } from '../execute/execute.ts';
+import type { DesiredApp } from '../plan/desired.ts';
+import { call, type Step } from '../plan/steps.ts';
 import { servingNodes } from '../readiness/serving.ts';
 import { requireLinks, untilBalancersReady } from './balancers.ts';
-import type { SwarmContext } from './context.ts';
+import type { Act, SwarmContext } from './context.ts';
 import { convergenceOf } from './convergence.ts';
-import { rollOut } from './roll-out.ts';
 import { nodeSpec, paced, placed } from './services.ts';
+import { updateNodes } from './update.ts';
 import { untilConverged } from './wait.ts';
 
 export function newHosts(hosts: readonly SwarmHost[]): SwarmHost[] {
@@ -42,16 +46,15 @@ export async function admitHosts(context: SwarmContext): Promise<void> {
   if (added.length === 0) return await requireLinks(context);
   const global = before.services.map(({ Spec }) => Spec).filter(({ Mode }) => Mode.Global);
   const serving = await servingNodes(context);
-  for (const host of added) await engine.api.labelHost(host, memberLabel(name), true);
-  try {
+  const verify = call('verify balancers', async () => {
     await untilConverged(global, before, context);
     await untilBalancersReady(serving, context);
-  } catch (error) {
-    // Otherwise its balancer would respond with errors, and Swarm would place nodes there.
-    if (error instanceof CliError)
-      for (const host of added) await engine.api.labelHost(host, memberLabel(name), false);
-    throw error;
-  }
+  });
+  const label = (isSet: boolean) =>
+    added.map((host) => call('label host', () => engine.api.labelHost(host, memberLabel(name), isSet)));
+  // Otherwise its balancer would respond with errors, and Swarm would place nodes there.
+  const rollback = { operations: label(false), outcome: 'No host was added.' };
+  await runSteps([{ operations: [...label(true), verify], rollback }], context);
   progress.note(`added ${added.map((host) => host.name).join(', ')} to the cluster`);
 }
 
@@ -68,8 +71,12 @@ async function catchUp(
       Spec.Mode.Global
         ? running.some(({ NodeID }) => NodeID === id)
         : isMember && !excludedHosts(Spec).includes(id);
-    // An image that was pruned from the manager must not block the deploy that replaces it.
-    if (isShippedName(name, cluster) && (await engine.imageId(name)) === undefined) continue;
+    if (isShippedName(name, cluster) && (await engine.imageId(name)) === undefined) {
+      // A prune may only have taken the name. An image that is gone must not block the deploy that replaces it.
+      const id = labelOf(Spec.TaskTemplate, IMAGE_LABEL);
+      if (!id || !(await engine.imageId(id))) continue;
+      await engine.tagImage(id, name);
+    }
     await images.deliver(
       [{ name, title: `the image of ${Spec.Name}` }],
       hosts.filter((host) => !hasImage(host)),
@@ -91,9 +98,11 @@ function requireSameArchitecture(hosts: readonly SwarmHost[], manager: SwarmHost
  *
  * @throws CliError `HOST_UNKNOWN`, `HOST_UNREACHABLE`, `USAGE`
  */
-export async function setHostDrained(name: string, isDrained: boolean, context: SwarmContext): Promise<void> {
-  const { engine } = context;
-  const state = await engine.state();
+export function planHostDrain(
+  { name, isDrained }: NonNullable<DesiredApp['drainedHost']>,
+  state: SwarmState,
+  act: Act,
+): Step {
   const host = findHost(name, state.hosts);
   const others = state.hosts.filter((each) => each !== host && isActive(each) && !each.isDrained);
   const stranded = appServices(state).find(({ Spec }) =>
@@ -109,15 +118,35 @@ export async function setHostDrained(name: string, isDrained: boolean, context: 
       advice: msg`Run this command again when ${suggest('ps')} shows it as drained.`,
     });
   }
-  if (!isDrained) await catchUp([host], state, context);
-  // This comes first, because Swarm stops the misplaced tasks of a host whenever its labels change.
-  if (host.isDrained !== isDrained) await engine.api.labelHost(host, drainedLabel(context.name), isDrained);
-  await spreadNodes(context).catch(async (error: unknown) => {
+  const label = (isSet: boolean) =>
+    host.isDrained === isDrained
+      ? []
+      : [
+          act('label host', ({ engine, name: cluster }) =>
+            engine.api.labelHost(host, drainedLabel(cluster), isSet),
+          ),
+        ];
+  return {
+    changes: [
+      {
+        kind: 'other',
+        action: isDrained ? 'drain' : 'undrain',
+        subject: `the host ${host.name}`,
+        details: [],
+      },
+    ],
+    operations: [
+      ...(isDrained ? [] : [act('deliver images', (context) => catchUp([host], state, context))]),
+      // This comes first, because Swarm stops the misplaced tasks of a host whenever its labels change.
+      ...label(isDrained),
+      act('spread nodes', spreadNodes),
+    ],
     // Otherwise every later deploy would try the same.
-    if (error instanceof CliError && !context.signal.aborted)
-      await engine.api.labelHost(host, drainedLabel(context.name), host.isDrained);
-    throw error;
-  });
+    rollback: {
+      operations: label(host.isDrained),
+      outcome: `${host.name} is ${host.isDrained ? 'still' : 'not'} drained.`,
+    },
+  };
 }
 
 /** A host that has left and joined again is listed twice. */
@@ -149,7 +178,7 @@ export async function spreadNodes(given: SwarmContext): Promise<void> {
     );
     return isSame && !isLeft ? [] : [paced(spec, {}, 0)];
   });
-  await rollOut(moved, state, context);
+  await updateNodes(moved, state, context);
 
   const now = await engine.state();
   const uneven = appServices(now).flatMap(({ Spec }) => {
@@ -158,16 +187,16 @@ export async function spreadNodes(given: SwarmContext): Promise<void> {
     return extra > 0 ? [{ regular: Spec, enlarged: { ...Spec, Mode: { Replicated: { Replicas } } } }] : [];
   });
   if (uneven.length === 0) return;
-  await rollOut(
+  await updateNodes(
     uneven.map(({ enlarged }) => enlarged),
     now,
     context,
   );
   // The lock is lost, so another command is changing the services.
   if (context.signal.reason instanceof CliError) throw context.signal.reason;
-  // An interruption reverts what `rollOut` has written, which would bring the extra tasks back.
+  // An interruption reverts what `updateNodes` has written, which would bring the extra tasks back.
   for (const { regular } of uneven) await engine.api.updateService(regular);
-  await rollOut(
+  await updateNodes(
     uneven.map(({ regular }) => regular),
     await engine.state(),
     context,

@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import type { SwarmEngine } from '../../engine/swarm/swarm-engine.ts';
 import type { ImageHost } from '../../images/obtain.ts';
 import { recordedProgress } from '../../model/test-progress.ts';
+import type { Session } from '../context.ts';
 import { HostEngines } from './host-engines.ts';
 import { ImageDelivery } from './image-delivery.ts';
 
@@ -23,7 +24,7 @@ async function publish({ handler = 'X_ROLLCALL_CONTROL_KEY', RepoDigests = [ELSE
     pushImage: succeed,
     removeUnusedImage: succeed,
   } as unknown as SwarmEngine;
-  const session = { progress: recordedProgress() } as unknown as ImageHost;
+  const session = { progress: recordedProgress() } as unknown as Session & ImageHost;
   const delivery = new ImageDelivery(engine, new HostEngines(engine), session);
   return await delivery.publish({ imageId: 'sha256:1', spec: { image: 'shop', env: {} } });
 }

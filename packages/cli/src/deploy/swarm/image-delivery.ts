@@ -2,13 +2,14 @@ import { hasControlPort } from '../../engine/swarm/control-support.ts';
 import type { SwarmEngine } from '../../engine/swarm/swarm-engine.ts';
 import { type ImageHost, otherEngine } from '../../images/obtain.ts';
 import { replicateImage } from '../../images/ship/replicate.ts';
+import { all } from '../../model/async.ts';
 import { CliError } from '../../model/errors.ts';
 import { repositoryName } from '../../model/image-name.ts';
 import { msg, suggest } from '../../model/message.ts';
 import { shortImage } from '../../model/release-name.ts';
 import { isShippedName, type SwarmHost, shippedName } from '../../model/swarm.ts';
-import type { NodeImage } from '../orchestrator.ts';
-import { all } from '../reconcile/all.ts';
+import type { Session } from '../context.ts';
+import type { NodeImage } from './context.ts';
 import type { HostEngines } from './host-engines.ts';
 import { pullOnHosts } from './pull-job.ts';
 
@@ -23,13 +24,13 @@ export interface Delivery {
 export class ImageDelivery {
   readonly #engine: SwarmEngine;
   readonly #hosts: HostEngines;
-  readonly #session: ImageHost;
+  readonly #session: Session & ImageHost;
   /** By image ID. */
   readonly #names = new Map<string, Promise<string>>();
   /** The images that this command has found on each host, as `HOST NAME`. */
   readonly #present = new Set<string>();
 
-  constructor(engine: SwarmEngine, hosts: HostEngines, session: ImageHost) {
+  constructor(engine: SwarmEngine, hosts: HostEngines, session: Session & ImageHost) {
     this.#engine = engine;
     this.#hosts = hosts;
     this.#session = session;

@@ -1,18 +1,17 @@
 /** The keys and secrets of a cluster's tasks. */
+
 import { createHash, randomBytes } from 'node:crypto';
-import { generateGossipKey } from '@rollcall/membership';
 import { collectSecrets, secretPath } from '../../cluster/secrets.ts';
 import { certificatesVolume } from '../../engine/create-options.ts';
 import { healthOverride } from '../../engine/health-file.ts';
 import { generateControlKey, publicControlKey } from '../../engine/swarm/control.ts';
 import type { SecretReference } from '../../engine/swarm/objects.ts';
-import { CONTROL_KEY, SETTINGS_KEY } from '../../engine/swarm/swarm-engine.ts';
+import { CONTROL_KEY, GOSSIP_KEY, SETTINGS_KEY } from '../../engine/swarm/swarm-engine.ts';
+import { all } from '../../model/async.ts';
 import type { Environment, Spec } from '../../model/container.ts';
 import { KEY_FILE } from '../../model/mounts.ts';
-import { all } from '../reconcile/all.ts';
 import type { SwarmContext } from './context.ts';
 
-const GOSSIP_KEY = 'gossip-key';
 export const HTTPS_SECRET = 'https-secret';
 const HTTPS_SECRET_VARIABLE = 'ROLLCALL_HTTPS_SECRET';
 
@@ -30,7 +29,7 @@ export async function taskSecrets(
   const files = Object.entries(spec.secrets ?? {}).map(([name, key]) => {
     return { key, content: texts.get(key) ?? Buffer.alloc(0), path: secretPath(name) };
   });
-  const gossipKey = await store.readOrCreate(GOSSIP_KEY, () => `${generateGossipKey()}\n`);
+  const gossipKey = Buffer.from(`${await engine.gossipKey()}\n`);
   files.push({ key: GOSSIP_KEY, content: gossipKey, path: KEY_FILE });
   // Unlike a copied file, a secret also works with a read-only root.
   const { readOnly: _readOnly, ...writable } = spec;

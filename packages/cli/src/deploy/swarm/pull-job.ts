@@ -1,10 +1,10 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { SwarmEngine } from '../../engine/swarm/swarm-engine.ts';
 import { hasFailed } from '../../engine/swarm/tasks.ts';
-import type { ImageHost } from '../../images/obtain.ts';
+import { poll } from '../../model/async.ts';
 import { CliError } from '../../model/errors.ts';
 import { CLUSTER_LABEL } from '../../model/labels.ts';
 import { type SwarmHost, swarmServiceName } from '../../model/swarm.ts';
+import type { Session } from '../context.ts';
 
 const POLL_MS = 200;
 /** Swarm reports no progress, so a pull that has stalled looks like that of a large image. */
@@ -19,7 +19,7 @@ export async function pullOnHosts(
   image: string,
   hosts: readonly SwarmHost[],
   engine: SwarmEngine,
-  { progress, signal }: ImageHost,
+  session: Session,
 ): Promise<void> {
   const { api } = engine;
   const Name = swarmServiceName(api.cluster, 'ha_pull');
@@ -38,24 +38,24 @@ export async function pullOnHosts(
     TaskTemplate: { ContainerSpec, RestartPolicy: { Condition: 'none' } },
     Mode: { GlobalJob: {} },
   });
-  const deadline = performance.now() + TIMEOUT_MINUTES * 60_000;
+  let pending = hosts;
   try {
-    for (;;) {
+    await poll(session, { everyMs: POLL_MS, timeoutMs: TIMEOUT_MINUTES * 60_000 }, async () => {
       const state = await engine.state();
       const job = state.services.find(({ Spec }) => Spec.Name === Name);
-      const pending = hosts.filter(({ id, name }) => {
+      pending = hosts.filter(({ id, name }) => {
         const task = state.tasks.find(({ ServiceID, NodeID }) => ServiceID === job?.ID && NodeID === id);
         if (task && hasFailed(task)) throw cannotPull(name, image, task.Status.Err);
         const isReady = state.hosts.some((each) => each.id === id && each.state === 'ready');
         return isReady && task?.Status.State !== 'complete';
       });
-      const [first] = pending;
-      if (!first) return progress.end();
-      if (performance.now() > deadline)
-        throw cannotPull(first.name, image, `the pull did not finish within ${TIMEOUT_MINUTES} minutes`);
-      progress.waiting(`${pending.map(({ name }) => name).join(', ')} to pull ${image}`);
-      await sleep(POLL_MS, undefined, signal && { signal });
-    }
+      if (pending.length > 0)
+        session.progress.waiting(`${pending.map(({ name }) => name).join(', ')} to pull ${image}`);
+      return pending.length === 0;
+    });
+    const [late] = pending;
+    if (late) throw cannotPull(late.name, image, `the pull did not finish within ${TIMEOUT_MINUTES} minutes`);
+    session.progress.end();
   } finally {
     await api.removeService(Name);
   }

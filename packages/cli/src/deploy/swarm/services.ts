@@ -1,4 +1,5 @@
 /** Builds the specs of the Swarm services that run a cluster's nodes. */
+
 import { createOptions } from '../../engine/create-options.ts';
 import type { SwarmState } from '../../engine/swarm/api.ts';
 import {
@@ -17,10 +18,8 @@ import { differences } from '../../model/differences.ts';
 import { CLUSTER_LABEL, specInLabels } from '../../model/labels.ts';
 import { balancerName } from '../../model/names.ts';
 import { isActive, swarmServiceName } from '../../model/swarm.ts';
-import type { NodeImage } from '../orchestrator.ts';
-import type { Pacing } from '../reconcile/batches.ts';
-import type { DesiredNodes } from '../reconcile/plan-nodes.ts';
-import type { SwarmContext } from './context.ts';
+import type { Strategy, Workload } from '../plan/workload.ts';
+import type { NodeImage, SwarmContext } from './context.ts';
 import { taskSecrets } from './keys.ts';
 
 /** The name of the balancers' service, and the prefix of their names. */
@@ -42,20 +41,21 @@ export function isUpToDate(service: Service | undefined, desired: NodeImage): se
 }
 
 export async function appService(
-  desired: DesiredNodes,
+  desired: Workload,
   state: SwarmState,
   context: SwarmContext,
 ): Promise<ServiceSpec> {
-  const { service, count, spec, imageId, replace } = desired;
+  const { service, count, spec, keepsOutdated, strategy = {} } = desired;
+  const imageId = await context.imageOf(desired);
   const current = findService(state, context.name, service);
-  const keeps = current && (!replace || isUpToDate(current, desired));
+  const keeps = current && (keepsOutdated || isUpToDate(current, { spec, imageId }));
   const container = { node: service, role: 'backend', spec, imageId } as const;
   const TaskTemplate = keeps
     ? current.Spec.TaskTemplate
     : (await buildTemplate(container, state, context)).template;
   const Mode = { Replicated: { Replicas: count } };
   const next = { ...serviceBase(context.name, service), TaskTemplate, Mode };
-  return placed(paced(next, desired, context.watchMs), current, state, context);
+  return placed(paced(next, strategy, context.watchMs), current, state, context);
 }
 
 /** A balancer's state outlives its task in a volume, so a successor on the same host knows the services without nodes. */
@@ -99,7 +99,7 @@ const ALL_AT_ONCE = { Parallelism: 0, Order: 'start-first' } as const;
  * Swarm stops a task as soon as its successor is healthy. So by default, half of the old tasks keep serving until the
  * first new ones have been watched.
  */
-export function paced(spec: ServiceSpec, { atATime, order }: Pacing, watchMs: number): ServiceSpec {
+export function paced(spec: ServiceSpec, { atATime, order }: Strategy, watchMs: number): ServiceSpec {
   const { updateParallelism } = nodeSpec(spec)?.extras ?? {};
   const Order = order ?? 'start-first';
   const half = Math.ceil((spec.Mode.Replicated?.Replicas ?? 0) / 2);

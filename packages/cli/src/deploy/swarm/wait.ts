@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { stopSeconds } from '../../engine/create-options.ts';
 import { isPortTaken } from '../../engine/engine-error.ts';
 import type { SwarmState } from '../../engine/swarm/api.ts';
@@ -12,6 +11,7 @@ import {
   stateOf,
   taskStatus,
 } from '../../engine/swarm/tasks.ts';
+import { poll } from '../../model/async.ts';
 import { CliError } from '../../model/errors.ts';
 import { clusterContainers } from '../../model/labels.ts';
 import { CheckPace } from '../readiness/check-pace.ts';
@@ -37,13 +37,13 @@ export async function untilConverged(
   context: SwarmContext,
   check?: (tasks: readonly Task[]) => Promise<void>,
 ): Promise<void> {
-  const { engine, progress, signal, readyTimeoutMs, watchMs } = context;
+  const { engine, progress, clock, readyTimeoutMs, watchMs } = context;
   const known = new Set(before.tasks.filter((task) => stateOf(task) === 'exited').map(({ ID }) => ID));
   const stopMs = stopTimeoutMs(specs);
-  let last = { summary: '', at: performance.now() };
+  let last = { summary: '', at: clock.now() };
   const pace = new CheckPace();
-  for (;;) {
-    const startedAt = performance.now();
+  await poll(context, { everyMs: (checkMs) => pace.pauseMs(checkMs) }, async () => {
+    const startedAt = clock.now();
     const state = await engine.state();
     const all = specs.map((spec) => ({ spec, ...convergenceOf(spec, state) }));
     const failed = all.flatMap((each) => each.failed).find(({ ID }) => !known.has(ID));
@@ -54,14 +54,14 @@ export async function untilConverged(
     const fresh = all.flatMap((each) => each.fresh);
     await check?.(fresh.filter((task) => stateOf(task) === 'running'));
     const pending = all.filter(({ isDone }) => !isDone);
-    if (pending.length === 0) return progress.end();
+    if (pending.length === 0) return true;
 
     const stale = all.flatMap((each) => each.stale);
     const summary = [...fresh, ...stale]
       .map((task) => `${task.ID} ${task.Status.State}`)
       .sort()
       .join();
-    if (summary !== last.summary) last = { summary, at: performance.now() };
+    if (summary !== last.summary) last = { summary, at: clock.now() };
     const names = pending.map(({ spec }) => spec.Name).join(', ');
     const isStopping = stale.some(({ DesiredState }) => DesiredState !== 'running');
     // The state is from before the check, which may have taken a while.
@@ -72,8 +72,9 @@ export async function untilConverged(
       });
     }
     progress.waiting(`Swarm to update ${names}`);
-    await sleep(pace.pauseMs(performance.now() - startedAt), undefined, { signal });
-  }
+    return false;
+  });
+  progress.end();
 }
 
 /**
@@ -81,27 +82,26 @@ export async function untilConverged(
  *
  * @throws CliError `HOST_UNREACHABLE` if a host does not stop them
  */
-export async function removeServices(
-  names: readonly string[],
-  { engine, progress, signal }: SwarmContext,
-): Promise<void> {
+export async function removeServices(names: readonly string[], context: SwarmContext): Promise<void> {
+  if (names.length === 0) return;
+  const { engine, progress } = context;
   const before = await engine.state();
   const services = before.services.filter(({ Spec }) => names.includes(Spec.Name));
   const tasksIn = (state: SwarmState) =>
     presentTasks(state).filter(({ ServiceID }) => services.some(({ ID }) => ID === ServiceID));
   for (const { Spec } of services) await engine.api.removeService(Spec.Name);
-  const deadline = performance.now() + stopTimeoutMs(services.map(({ Spec }) => Spec)) + REMOVAL_TIMEOUT_MS;
-  while (services.length > 0) {
+  const timeoutMs = stopTimeoutMs(services.map(({ Spec }) => Spec)) + REMOVAL_TIMEOUT_MS;
+  let left: string[] = [];
+  await poll(context, { everyMs: POLL_MS, timeoutMs }, async () => {
     const state = await engine.state();
-    const left = tasksIn(state).map((task) => taskTitle(task, state));
-    if (left.length === 0) break;
-    if (performance.now() > deadline) {
-      throw new CliError('HOST_UNREACHABLE', `Swarm did not stop ${left.join(', ')}`, {
-        advice: 'Check Docker there, then run the same command again to resume.',
-      });
-    }
-    progress.waiting(`${services.map(({ Spec }) => Spec.Name).join(', ')} to stop`);
-    await sleep(POLL_MS, undefined, { signal });
+    left = tasksIn(state).map((task) => taskTitle(task, state));
+    if (left.length > 0) progress.waiting(`${names.join(', ')} to stop`);
+    return left.length === 0;
+  });
+  if (left.length > 0) {
+    throw new CliError('HOST_UNREACHABLE', `Swarm did not stop ${left.join(', ')}`, {
+      advice: 'Check Docker there, then run the same command again to resume.',
+    });
   }
   for (const task of tasksIn(before).filter(isNode)) progress.done(nodeName(task), 'stopped and removed');
 }

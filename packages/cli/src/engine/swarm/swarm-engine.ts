@@ -1,6 +1,7 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { ExecConnection } from '@rollcall/docker';
+import { generateGossipKey } from '@rollcall/membership';
 import * as v from 'valibot';
+import { poll, systemClock } from '../../model/async.ts';
 import type { DesiredContainer } from '../../model/container.ts';
 import type { EngineContainer } from '../../model/engine-container.ts';
 import { variablesOf } from '../../model/image-config.ts';
@@ -36,6 +37,7 @@ import {
 } from './tasks.ts';
 
 export const CONTROL_KEY = 'control-key';
+export const GOSSIP_KEY = 'gossip-key';
 export const SETTINGS_KEY = 'settings';
 const DETACH_TIMEOUT_MS = 10_000;
 const POLL_MS = 200;
@@ -99,6 +101,10 @@ export class SwarmEngine extends DockerEngine {
     return v.parse(v.fallback(v.pipe(v.string(), v.parseJson(), swarmSettings), {}), stored);
   }
 
+  async gossipKey(): Promise<string> {
+    return (await this.store.readOrCreate(GOSSIP_KEY, () => `${generateGossipKey()}\n`)).toString().trim();
+  }
+
   /** Undefined for the ID of an ordinary container or a placeholder. */
   task(id: string): Task | undefined {
     return this.#tasks.get(id);
@@ -116,14 +122,13 @@ export class SwarmEngine extends DockerEngine {
 
   /** Swarm releases a network a moment after its last container is removed, so this waits for that. */
   override async networkUsers(id: string): Promise<string[]> {
-    const deadline = performance.now() + DETACH_TIMEOUT_MS;
-    for (;;) {
-      const users = await super.networkUsers(id);
-      // The driver's own endpoint leaves with the last container.
-      const containers = users.filter((name) => name !== `${this.api.cluster}-endpoint`);
-      if (users.length === 0 || performance.now() >= deadline) return containers;
-      await sleep(POLL_MS);
-    }
+    let users: string[] = [];
+    await poll({ clock: systemClock }, { everyMs: POLL_MS, timeoutMs: DETACH_TIMEOUT_MS }, async () => {
+      users = await super.networkUsers(id);
+      return users.length === 0;
+    });
+    // The driver's own endpoint leaves with the last container.
+    return users.filter((name) => name !== `${this.api.cluster}-endpoint`);
   }
 
   override async life(id: string): Promise<ContainerLife> {

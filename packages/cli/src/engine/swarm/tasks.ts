@@ -63,6 +63,14 @@ export function taskContainers(cluster: string, state: SwarmState): EngineContai
     const previous = newestFirst.find((each) => each !== task && slotOf(each) === slotOf(task));
     return previous && hasFailed(previous) ? previous : task;
   });
+  // A host without the image rejects each replacement at once, so such a slot has no present task.
+  for (const task of newestFirst.filter((each) => hasFailed(each) && each.DesiredState !== 'remove')) {
+    const replicas =
+      state.services.find(({ ID }) => ID === task.ServiceID)?.Spec.Mode.Replicated?.Replicas ?? 0;
+    const slots = new Set(shown.filter(({ ServiceID }) => ServiceID === task.ServiceID).map(slotOf));
+    const isLatest = newestFirst.find((each) => slotOf(each) === slotOf(task)) === task;
+    if (isLatest && slots.size < replicas && !slots.has(slotOf(task))) shown.push(task);
+  }
   const empty = state.services.filter(({ Spec }) => Spec.Mode.Replicated?.Replicas === 0);
   return [
     ...shown

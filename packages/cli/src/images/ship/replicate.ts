@@ -1,4 +1,4 @@
-/** Gives another engine an image that is equivalent to one on a Swarm's manager. */
+/** Gives another engine an image that is equivalent to one on the cluster's engine. */
 import type { Engine } from '../../engine/engine.ts';
 import { isWrapped, parseWrapLabel } from '../../engine/wrap-label.ts';
 import { createRecipe } from '../../engine/wrap-recipe.ts';

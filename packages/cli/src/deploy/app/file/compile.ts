@@ -1,10 +1,10 @@
 /** Compiles a Compose project into an app, and collects every problem in it. */
+
 import { isDeepStrictEqual } from 'node:util';
 import * as v from 'valibot';
 import { withTag } from '../../../model/image-name.ts';
 import { CLUSTER_NAME_SYNTAX, isClusterName } from '../../../model/names.ts';
-import { DUAL_STACK } from '../../../model/networks.ts';
-import { swarmNameProblem } from '../../../model/swarm.ts';
+import { multiHostRules } from '../../open-driver.ts';
 import type { ImageSource } from '../images.ts';
 import type { App, AppService } from './app.ts';
 import { compileService } from './compile-service.ts';
@@ -42,9 +42,9 @@ export function compileApp(document: unknown): Compiled {
     ...issueProblems(own.issues ?? [], [EXTENSION]),
     ...misspelledExtensions(document, []),
     ...(top.success ? projectProblems(top.output) : []),
-    ...(own.success ? [...balancerProblems(own.output), ...swarmProblems(own.output)] : []),
+    ...(own.success ? [...balancerProblems(own.output), ...unsupportedKeys(own.output)] : []),
     ...compiled.flatMap((each) => each.problems),
-    ...(own.success && own.output.swarm ? swarmNameConflicts(Object.keys(definitions)) : []),
+    ...(own.success ? unsupportedNames(own.output, Object.keys(definitions)) : []),
     ...routeConflicts(services),
     ...buildConflicts(services),
   ];
@@ -106,20 +106,14 @@ function balancerProblems({
     : problems;
 }
 
-function swarmProblems({ swarm, bind = '', balancers = 1 }: ClusterExtension): Problem[] {
-  const reasons = {
-    ...(!['', '0.0.0.0', DUAL_STACK].includes(bind) && { bind: 'it publishes ports on all addresses' }),
-    ...(balancers !== 1 && { balancers: 'every host has one balancer' }),
-  };
-  return Object.entries(swarm ? reasons : {}).map(([key, why]) => ({
-    path: [EXTENSION, key],
-    reason: `is not supported with swarm, because ${why}: remove it`,
-  }));
+function unsupportedKeys(keys: ClusterExtension): Problem[] {
+  const reasons = multiHostRules(keys)?.keyProblems(keys) ?? {};
+  return Object.entries(reasons).map(([key, reason]) => ({ path: [EXTENSION, key], reason }));
 }
 
-function swarmNameConflicts(names: readonly string[]): Problem[] {
+function unsupportedNames(keys: ClusterExtension, names: readonly string[]): Problem[] {
   return names.flatMap((name, index) => {
-    const problem = swarmNameProblem(name, names.slice(0, index));
+    const problem = multiHostRules(keys)?.nameProblem(name, names.slice(0, index));
     return problem ? [{ path: ['services', name], reason: `${problem}: rename the service` }] : [];
   });
 }
