@@ -13,8 +13,8 @@ export interface Session {
   readonly progress: Progress;
   readonly signal: AbortSignal;
   readonly clock: Clock;
-  /** Lets other commands change the cluster. */
-  readonly unlock: () => Promise<void>;
+  /** Lets other commands change the cluster. With `isFinal`, the change is complete, and no `relock` follows. */
+  readonly unlock: (options?: { readonly isFinal: boolean }) => Promise<void>;
   readonly relock: () => Promise<void>;
 }
 

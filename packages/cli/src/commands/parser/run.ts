@@ -42,10 +42,16 @@ export async function runCommand(
     const { lost: taken } = held;
     taken.addEventListener('abort', () => lost.abort(taken.reason), { once: true });
   };
-  const unlock = async () => {
-    const released = held;
-    held = undefined;
-    await released?.release();
+  const unlock: CommandHost['unlock'] = async (options) => {
+    try {
+      // An interrupted command may still be creating containers, or have lost the lock.
+      if (options?.isFinal && changes && place && held && !signal.aborted)
+        await cleanUpImages(...place, progress);
+    } finally {
+      const released = held;
+      held = undefined;
+      await released?.release();
+    }
   };
   const lock: CommandHost['lock'] = async (engine, cluster, options) => {
     if (changes || options?.inDryRun) place = [engine, cluster];
@@ -65,12 +71,7 @@ export async function runCommand(
     const outcome = await within(clock, SETTLE_MS, settled);
     throw outcome instanceof Interruption ? interruptedChange(outcome.message) : error;
   } finally {
-    try {
-      // An interrupted command may still be creating containers, or have lost the lock.
-      if (changes && place && held && !signal.aborted) await cleanUpImages(...place, progress);
-    } finally {
-      await unlock();
-    }
+    await unlock({ isFinal: true });
   }
 }
 

@@ -3,6 +3,7 @@
 import { all } from '../../model/async.ts';
 import type { Spec } from '../../model/container.ts';
 import { CliError, type CliErrorCode } from '../../model/errors.ts';
+import { Interruption } from '../../model/interruption.ts';
 import { msg, suggest } from '../../model/message.ts';
 import type { DriverContext } from '../driver.ts';
 import { type CheckedPlan, checkedPlan } from '../plan/checked-plan.ts';
@@ -45,12 +46,21 @@ export async function execute(plan: CheckedPlan, context: DriverContext): Promis
     };
     throw await desired.record.recover({ error, changes, progress: context.progress, apply });
   }
-  if (journal.leaving.size === 0) return;
-  await context.unlock();
-  context.progress.waiting(
-    `the last job of ${[...journal.leaving.keys()].join(', ')}; Ctrl-C does not affect it`,
-  );
-  await all([...journal.leaving.values()], (finish) => finish());
+  if (journal.leaving.size > 0) await awaitLeaving(stepContext);
+}
+
+/** @throws Interruption at once on Ctrl-C, because the workers exit without this command */
+async function awaitLeaving({ journal, progress, signal, unlock }: StepContext): Promise<void> {
+  await unlock({ isFinal: true });
+  const nodes = [...journal.leaving.keys()].join(', ');
+  progress.waiting(`the last job of ${nodes}; Ctrl-C does not affect it`);
+  await new Promise((resolve, reject) => {
+    const interrupt = () =>
+      reject(new Interruption(`the change is complete, and the last job of ${nodes} continues`));
+    if (signal.aborted) return interrupt();
+    signal.addEventListener('abort', interrupt, { once: true });
+    all([...journal.leaving.values()], (finish) => finish()).then(resolve, reject);
+  });
 }
 
 async function beginExecution(

@@ -1,13 +1,14 @@
 /** Plans `rollcall down`. */
 import { allContainers, type Cluster } from '../../cluster/cluster.ts';
+import { killedText } from '../../cluster/exits.ts';
 import { clearPending } from '../../cluster/pending.ts';
 import type { EngineNetwork } from '../../engine/engine.ts';
 import { abbreviate } from '../../model/abbreviate.ts';
 import { all } from '../../model/async.ts';
-import type { FoundContainer } from '../../model/container.ts';
+import { type FoundContainer, isLive } from '../../model/container.ts';
 import { counted } from '../../model/counted.ts';
 import { CliError } from '../../model/errors.ts';
-import { leavingContainers } from '../../model/labels.ts';
+import { isLeaving, leavingContainers } from '../../model/labels.ts';
 import { oneOffContainers } from '../../model/one-off.ts';
 import type { DeployContext } from '../context.ts';
 import { removeUnusedHolders } from '../execute/holders.ts';
@@ -118,12 +119,18 @@ function roleRemoval(
 
 /** Unlike the `remove` operation, this keeps no logs: they would be discarded with the history. */
 async function stopAndRemove(
-  containers: readonly Pick<FoundContainer, 'id' | 'node'>[],
+  containers: readonly (FoundContainer | Pick<FoundContainer, 'id' | 'node'>)[],
   { engine, progress }: DeployContext,
 ): Promise<void> {
   if (containers.length > 0) progress.waiting(`${containers.map(({ node }) => node).join(', ')} to stop`);
-  await all(containers, async ({ id, node }) => {
+  await all(containers, async (container) => {
+    const { id, node } = container;
     await engine.stop(id);
+    // A leaving worker belongs to the command that waits for it, which may have removed it by now.
+    if ('role' in container && container.role === 'backend' && isLive(container) && !isLeaving(container)) {
+      const killed = killedText(container, await engine.life(id));
+      if (killed) progress.warn(`${node} ${killed}`);
+    }
     await engine.remove(id);
     progress.done(node, 'stopped and removed');
   });
