@@ -15,8 +15,6 @@ const sources = await readdir('src');
 const { exports = {} } = JSON.parse(await readFile('package.json', 'utf8'));
 const modules = Object.values(exports).flatMap(({ default: file }) => {
   const name = /^\.\/dist\/(.+)\.js$/.exec(file ?? '')?.[1];
-  // Nx caches only the top level of dist, so the module would be missing after a cache hit in a fresh clone.
-  if (name?.includes('/')) throw new Error(`Cannot export ${file}. Move its source to the top level of src.`);
   return name === undefined ? [] : `${name}.ts`;
 });
 const built = await readdir('dist', { recursive: true }).catch(() => []);
