@@ -1,11 +1,8 @@
 import type { SwarmEngine } from '../../engine/swarm/swarm-engine.ts';
-import type { DesiredContainer } from '../../model/container.ts';
 import type { StepContext } from '../execute/step-context.ts';
 import type { Operation } from '../plan/steps.ts';
 import type { HostEngines } from './host-engines.ts';
 import type { ImageDelivery } from './image-delivery.ts';
-
-export type NodeImage = Pick<DesiredContainer, 'spec' | 'imageId'>;
 
 export interface SwarmContext extends StepContext {
   readonly engine: SwarmEngine;

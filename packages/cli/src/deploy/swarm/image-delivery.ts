@@ -3,15 +3,17 @@ import type { SwarmEngine } from '../../engine/swarm/swarm-engine.ts';
 import { type ImageHost, otherEngine } from '../../images/obtain.ts';
 import { replicateImage } from '../../images/ship/replicate.ts';
 import { all } from '../../model/async.ts';
+import type { DesiredContainer } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
 import { repositoryName } from '../../model/image-name.ts';
 import { msg, suggest } from '../../model/message.ts';
 import { shortImage } from '../../model/release-name.ts';
 import { isShippedName, type SwarmHost, shippedName } from '../../model/swarm.ts';
 import type { Session } from '../context.ts';
-import type { NodeImage } from './context.ts';
 import type { HostEngines } from './host-engines.ts';
 import { pullOnHosts } from './pull-job.ts';
+
+export type NodeImage = Pick<DesiredContainer, 'spec' | 'imageId'>;
 
 /** An image by the name that the hosts know it by. */
 export interface Delivery {

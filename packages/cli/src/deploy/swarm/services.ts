@@ -19,7 +19,8 @@ import { CLUSTER_LABEL, specInLabels } from '../../model/labels.ts';
 import { balancerName } from '../../model/names.ts';
 import { isActive, swarmServiceName } from '../../model/swarm.ts';
 import type { Strategy, Workload } from '../plan/workload.ts';
-import type { NodeImage, SwarmContext } from './context.ts';
+import type { SwarmContext } from './context.ts';
+import type { NodeImage } from './image-delivery.ts';
 import { taskSecrets } from './keys.ts';
 
 /** The name of the balancers' service, and the prefix of their names. */
