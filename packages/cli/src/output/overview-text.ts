@@ -6,7 +6,7 @@ import { serviceFlag } from '../model/flags.ts';
 import { joinText, msg, suggest, type Text } from '../model/message.ts';
 import { shortImage } from '../model/release-name.ts';
 import { serverName } from '../model/server-name.ts';
-import { DEFAULT_SERVICE } from '../model/service-variables.ts';
+import { DEFAULT_SERVICE, routesVariable } from '../model/service-variables.ts';
 import { certificatesTable, trustNote } from './certificates.ts';
 import { routeNotes } from './notes.ts';
 import { balancerAddresses } from './result-text.ts';
