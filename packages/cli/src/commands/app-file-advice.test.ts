@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { Project } from '../deploy/app/file/project.ts';
-import { SingleHostOrchestrator } from '../deploy/single-host.ts';
+import * as executor from '../deploy/execute/execute.ts';
 import { containerLabels } from '../model/labels.ts';
 import { engineContainer } from '../model/test-containers.ts';
 import { runUnlocked } from './test-host.ts';
@@ -50,7 +50,7 @@ it.each([
 it.each([true, false])(
   '`scale` warns that the next deploy follows the file (from a file: %s)',
   async (isFromFile) => {
-    vi.spyOn(SingleHostOrchestrator.prototype, 'apply').mockResolvedValue(true);
+    vi.spyOn(executor, 'execute').mockResolvedValue();
     const spec = { image: 'shop', env: {}, service: 'web', ...(isFromFile && { isFromFile }) };
     const containers = async () => [
       engineContainer('shop-ha', {

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { Project } from '../deploy/app/file/project.ts';
-import { SingleHostOrchestrator } from '../deploy/single-host.ts';
+import * as executor from '../deploy/execute/execute.ts';
 import type { ContainerLife, Engine } from '../engine/engine.ts';
 import * as polling from '../engine/poll-program.ts';
 import type { Spec } from '../model/container.ts';
@@ -56,6 +56,6 @@ it('a plain container that runs again is not a problem', async () => {
 });
 
 it.each(['drain', 'why'])('`%s` explains how to undo a drain', async (command) => {
-  vi.spyOn(SingleHostOrchestrator.prototype, 'drain').mockResolvedValue({ kind: 'worker', hasExited: true });
+  vi.spyOn(executor, 'execute').mockResolvedValue();
   expect(await runUnlocked(`${command} s1`, engineWith())).toContain('rollcall drain s1 --undo`');
 });

@@ -29,6 +29,9 @@ export async function runUnlocked(line: string, overrides: Partial<Engine> = {})
     network: nothing,
     imageId: nothing,
     readFile: nothing,
+    finishedImage: nothing,
+    imageVariables: async () => ({}),
+    imageVolumes: async () => [],
     volumes,
     ...overrides,
   } as Engine;

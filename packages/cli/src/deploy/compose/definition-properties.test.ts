@@ -15,7 +15,7 @@ it('reads back any project without its unused keys, and rejects truncated output
     { requiredKeys: [] },
   );
   const property = fc.property(byName(service), fc.nat(), (services, cut) => {
-    const json = JSON.stringify({ name: 'shop', services, volumes: { data: null } });
+    const json = JSON.stringify({ name: 'shop', services, models: { data: null } });
     expect(parseProject(json)).toEqual({ name: 'shop', services });
     expect(() => parseProject(json.slice(0, cut % json.length))).toThrow(
       expect.objectContaining({ code: 'COMPOSE_FAILED' }),

@@ -6,6 +6,7 @@ it('reads what `docker compose config` prints', () => {
   const lb = { command: null, networks: { default: { aliases: ['rollcall'] } }, ports };
   expect(parseProject(JSON.stringify({ name: 'shop', networks: {}, services: { lb } }))).toEqual({
     name: 'shop',
+    networks: {},
     services: { lb: { networks: { default: {} }, ports: [{ published: '8080' }] } },
   });
 });

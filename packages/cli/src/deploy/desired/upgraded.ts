@@ -24,7 +24,7 @@ export async function upgradedCluster(
 ): Promise<DesiredApp> {
   for (const image of await usedOwnImages(containers, engine)) await obtainImage(engine, image, host);
   const services = serviceNames(containers).map(async (service): Promise<Workload[]> => {
-    const desired = desiredNodes(service, {}, containers);
+    const { prefix: _unchanged, ...desired } = desiredNodes(service, {}, containers);
     const imageId = await nodeImage(engine, desired.spec, host).catch((error: unknown) => {
       if (!(error instanceof CliError && error.code === 'IMAGE_ABSENT')) throw error;
       host.progress.warn(
