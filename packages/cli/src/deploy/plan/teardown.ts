@@ -68,8 +68,11 @@ export function vacatedVolumes(teardown: Teardown): KeptVolume[] {
   return unusedVolumes(removed, staying).filter(({ source }) => !external.includes(source));
 }
 
-function clusterRemoval({ cluster, history, networks }: Teardown, scheduler: Scheduler | undefined): Step[] {
-  const { first = [], last = [] } = scheduler?.teardown() ?? {};
+function clusterRemoval(
+  { cluster, history, networks, deletesVolumes }: Teardown,
+  scheduler: Scheduler | undefined,
+): Step[] {
+  const { first = [], last = [] } = scheduler?.teardown(!deletesVolumes) ?? {};
   const oneOffs = oneOffContainers(cluster.name, cluster.all).map(({ id, name }) => ({ id, node: name }));
   const containers = [...allContainers(cluster), ...leavingContainers(cluster)];
   const releases = history.releases.length;
