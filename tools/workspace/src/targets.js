@@ -83,7 +83,8 @@ function buildPackage(root) {
     options: { cwd: root },
     cache: true,
     inputs: ['production', '{workspaceRoot}/tools/workspace/src/build-package.js'],
-    outputs: ['{projectRoot}/dist/*.js', '{projectRoot}/dist/*.js.map', '{projectRoot}/dist/chunks'],
+    // An exported module may be in a subdirectory. The declarations in dist belong to `typecheck`.
+    outputs: ['{projectRoot}/dist/**/*.js', '{projectRoot}/dist/chunks'],
   };
 }
 
