@@ -1,6 +1,6 @@
 import { type ChildProcessWithoutNullStreams, execFile, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
+import { once, setMaxListeners } from 'node:events';
 import { readdir } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import type { Readable } from 'node:stream';
@@ -162,6 +162,7 @@ describe('the client', () => {
   test('responds while more requests are stuck than a connection has sessions', async () => {
     const docker = connect();
     const stop = new AbortController();
+    setMaxListeners(0, stop.signal);
     const stuck = Promise.allSettled(
       Array.from({ length: 9 }, () => docker.getContainer(idle).wait({ abortSignal: stop.signal })),
     );

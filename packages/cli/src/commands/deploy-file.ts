@@ -12,7 +12,7 @@ import { readApp, readFileContents, rejectLocalMounts } from '../deploy/app/read
 import { History } from '../deploy/releases/history.ts';
 import { deployRisks } from '../deploy/risks/deploy.ts';
 import type { Engine } from '../engine/engine.ts';
-import { warnIfUpgradeDue } from '../images/running-builds.ts';
+import { upgradeWarnings, warnIfUpgradeDue } from '../images/running-builds.ts';
 import { appResultText } from '../output/result-text.ts';
 import { createPaint } from '../output/text.ts';
 import { type ChangeOptions, change, type Intent } from './change.ts';
@@ -81,10 +81,14 @@ export async function deployFile(
     if (outcome) stdout.write(`${headline}\n`);
     return await warnIfUpgradeDue(found, host);
   }
-  const [overview, now] = await Promise.all([driver.status(), driver.read()]);
+  const now = await driver.read();
+  const [overview, ...warnings] = await Promise.all([
+    driver.status(now),
+    clientAddressWarnings(now),
+    upgradeWarnings(now, host),
+  ]);
   host.print(appResultText(headline, overview, engine.host, paint));
-  for (const warning of await clientAddressWarnings(now)) progress.warn(warning);
-  await warnIfUpgradeDue(now, host);
+  for (const warning of warnings.flat()) progress.warn(warning);
 }
 
 async function withConfigs(
