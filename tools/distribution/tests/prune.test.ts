@@ -50,7 +50,7 @@ describe.each(['classic', 'containerd'])('with the %s image store', (store) => {
       pull_policy: 'never',
       scale: 1,
       environment: AMPLE_TIME,
-      'x-rollcall': { port: 8000 },
+      'x-rollcall': { port: 8000, route: '/' },
     };
     const db = { image: 'db', pull_policy: 'never', volumes: ['data:/data'], stop_signal: 'SIGKILL' };
     const app = name === 'shop' ? { services: { web, db }, volumes: { data: {} } } : { services: { web } };
