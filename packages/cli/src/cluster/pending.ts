@@ -10,9 +10,13 @@ type Place = Pick<Cluster, 'name' | 'engine'>;
 
 const markerName = (cluster: string) => `rollcall.pending.${cluster}`;
 
+/** Marks the first deploy of an app, which has no release to return to. */
+export const NO_RELEASE = 0;
+
 /** The number of the release to return to; undefined if the last change has finished. */
 export function pendingRelease({ name, all }: Pick<Cluster, 'name' | 'all'>): number | undefined {
-  return Number(all.find((each) => each.name === markerName(name))?.labels[PENDING_LABEL]) || undefined;
+  const label = all.find((each) => each.name === markerName(name))?.labels[PENDING_LABEL];
+  return label === undefined ? undefined : Number(label);
 }
 
 /** @param release the one that `rollcall rollback` should reach if this command dies */

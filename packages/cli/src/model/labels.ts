@@ -147,9 +147,13 @@ export function plainContainers({
   return labeledContainers(name, all).filter(({ role }) => role === 'plain');
 }
 
+/** Each snapshot is searched many times. */
+const parsedLabels = new WeakMap<object, v.SafeParseResult<typeof labels>>();
+
 function labeledContainers(cluster: string, all: readonly EngineContainer[]): FoundContainer[] {
   const found = all.flatMap((container) => {
-    const parsed = v.safeParse(labels, container.labels);
+    const parsed = parsedLabels.get(container.labels) ?? v.safeParse(labels, container.labels);
+    parsedLabels.set(container.labels, parsed);
     if (!parsed.success || parsed.output[CLUSTER_LABEL] !== cluster) return [];
     const {
       [NODE_LABEL]: node,

@@ -9,9 +9,12 @@ export function isClusterName(text: string): boolean {
   return /^[A-Za-z0-9][A-Za-z0-9_.-]{0,39}$/.test(text) && !RESERVED.includes(text);
 }
 
+let collator: Intl.Collator | undefined;
+
 /** Sorts `s2` before `s10`. */
 export function byNumber(a: string, b: string): number {
-  return a.localeCompare(b, 'en', { numeric: true });
+  collator ??= new Intl.Collator('en', { numeric: true });
+  return collator.compare(a, b);
 }
 
 /** `ha`, `ha2`, `ha3` … */

@@ -1,12 +1,12 @@
 import { type FoundContainer, isLive } from '../../model/container.ts';
 import { leavingContainers, plainContainers } from '../../model/labels.ts';
-import { allContainers, type Cluster } from '../cluster.ts';
+import type { Cluster } from '../cluster.ts';
 import { killedText } from '../exits.ts';
 import { readStatus } from '../node-status.ts';
 import { buildOverview, containerLine, type Overview, sharedNodeNames } from './overview.ts';
 import { describeProblem } from './problem.ts';
 import { secondWriterProblems } from './second-writer.ts';
-import { isHalfReplaced, unfinishedProblems } from './unfinished.ts';
+import { isLeftStopped, unfinishedProblems } from './unfinished.ts';
 import { isUntroubled } from './untroubled.ts';
 
 export async function readOverview(cluster: Cluster): Promise<Overview> {
@@ -71,9 +71,8 @@ async function observe(cluster: Cluster, container: FoundContainer) {
   if (role === 'plain' && state === 'running') return { container };
   const status = role !== 'plain' && isLive(container) ? await readStatus(engine, container) : undefined;
   const life = isLive(container) || state === 'created' ? undefined : await engine.life(id);
-  // Starting it by hand could give a volume two writers.
-  const isWaiting =
-    ['created', 'exited'].includes(state) && isHalfReplaced(container, allContainers(cluster));
-  const problem = isWaiting ? undefined : await describeProblem(engine, container, status, life);
+  const problem = isLeftStopped(container, cluster)
+    ? undefined
+    : await describeProblem(engine, container, status, life);
   return { container, status, exitCode: life?.exitCode, problem };
 }

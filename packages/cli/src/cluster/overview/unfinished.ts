@@ -1,22 +1,40 @@
 import type { FoundContainer } from '../../model/container.ts';
 import { msg, suggest } from '../../model/message.ts';
 import { allContainers, type Cluster } from '../cluster.ts';
-import { pendingRelease } from '../pending.ts';
+import { NO_RELEASE, pendingRelease } from '../pending.ts';
 import type { Overview } from './overview.ts';
 
 /** Reports a cluster that does not run one whole release. */
 export function unfinishedProblems(cluster: Cluster): Overview['problems'] {
-  const containers = allContainers(cluster);
-  if (pendingRelease(cluster) === undefined && !containers.some((each) => isHalfReplaced(each, containers)))
-    return [];
-  const problem = msg`a deploy or rollback has not finished; unless it is still running, repeat it or run ${suggest('rollback')}`;
+  const pending = pendingRelease(cluster);
+  const sharing = halfReplaced(cluster);
+  if (pending === undefined && sharing.length === 0) return [];
+  const isRestart =
+    pending === undefined &&
+    sharing.every(({ slot, spec }) =>
+      sharing.every((each) => each.slot !== slot || each.spec?.release === spec?.release),
+    );
+  const what = isRestart ? 'a restart or upgrade' : 'a deploy or rollback';
+  const problem =
+    pending === NO_RELEASE
+      ? msg`the first deploy has not finished; unless it is still running, run ${suggest('deploy')}`
+      : msg`${what} has not finished; unless it is still running, repeat it or run ${suggest('rollback')}`;
   return [{ node: cluster.name, problem }];
 }
 
-/** Whether a container shares its slot with one of another release. */
-export function isHalfReplaced(
-  { slot, spec }: FoundContainer,
-  containers: readonly FoundContainer[],
-): boolean {
-  return containers.some((each) => each.slot === slot && each.spec?.release !== spec?.release);
+/** The containers that share their slot with a predecessor or a successor. A scheduler finishes a restart by itself. */
+export function halfReplaced(cluster: Cluster): FoundContainer[] {
+  const containers = allContainers(cluster).filter(({ role, isByHand }) => role !== 'balancer' && !isByHand);
+  return containers.filter(({ id, slot, spec, host }) =>
+    containers.some(
+      (each) =>
+        each.slot === slot && each.id !== id && (host === undefined || each.spec?.release !== spec?.release),
+    ),
+  );
+}
+
+/** Whether an unfinished change has left a container stopped. Starting it could run a broken release, or a second writer. */
+export function isLeftStopped({ id, state, host }: FoundContainer, cluster: Cluster): boolean {
+  if (state === 'created' && host === undefined && pendingRelease(cluster) !== undefined) return true;
+  return ['created', 'exited'].includes(state) && halfReplaced(cluster).some((each) => each.id === id);
 }

@@ -1,4 +1,4 @@
-import { markPending } from '../../cluster/pending.ts';
+import { markPending, NO_RELEASE } from '../../cluster/pending.ts';
 import type { ImageHost } from '../../images/obtain.ts';
 import type { DesiredContainer } from '../../model/container.ts';
 import { writtenSources } from '../../model/mounts.ts';
@@ -38,7 +38,7 @@ export function fileRecord(
         isProtected: isProtected || record.isProtected,
         ...(repository && { repository }),
       });
-      if (history.current && changes.length > 0) await markPending(cluster, history.current.number);
+      if (changes.length > 0) await markPending(cluster, history.current?.number ?? NO_RELEASE);
     },
     async commit({ read }) {
       await next.finish(await read(), loaded.provenance, workloads);

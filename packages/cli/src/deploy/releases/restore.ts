@@ -1,6 +1,7 @@
 /** Plans the return of a cluster to a release. */
 
 import type { Cluster } from '../../cluster/cluster.ts';
+import { halfReplaced } from '../../cluster/overview/unfinished.ts';
 import { pendingRelease } from '../../cluster/pending.ts';
 import type { FoundContainer } from '../../model/container.ts';
 import { volumeSource } from '../../model/mounts.ts';
@@ -109,8 +110,8 @@ function holdsDataOf({ service, mounts }: FoundContainer, released: ReleasedServ
 
 /** If an interrupted command has left the cluster in another state, the current release is the one to return to. */
 export async function defaultRelease(current: Release, cluster: Cluster): Promise<number | undefined> {
-  if (pendingRelease(cluster) === current.number) return current.number;
-  // `rollcall up` and Rollcall 0.1 do not mark their changes.
+  if (pendingRelease(cluster) === current.number || halfReplaced(cluster).length > 0) return current.number;
+  // Earlier versions do not mark all their changes.
   const { differing } = await planRestoration(current, cluster);
   return differing.length === 0 ? current.previous : current.number;
 }

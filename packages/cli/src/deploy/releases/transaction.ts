@@ -1,7 +1,7 @@
 /** Ties a change of the containers to the release history. */
 
 import { type Cluster, readCluster } from '../../cluster/cluster.ts';
-import { clearPending, markPending } from '../../cluster/pending.ts';
+import { clearPending, markPending, pendingRelease } from '../../cluster/pending.ts';
 import { withEqualImages } from '../../images/retention/equal-images.ts';
 import { CliError } from '../../model/errors.ts';
 import { msg, suggest, type Text } from '../../model/message.ts';
@@ -47,7 +47,17 @@ export async function asRelease(
     ...desired,
     workloads: workloads.map((each) => ({ ...each, spec: next.stamp(each) })),
     record: {
-      begin: () => next.begin(),
+      async begin(changes) {
+        await next.begin();
+        if (history.current && serviceChanges(changes).length > 0)
+          await markPending(cluster, history.current.number);
+      },
+      async recover({ error }) {
+        // After any other error, the step has rolled itself back, or has kept a node that reports its own problem.
+        if (error.code !== 'ENGINE_FAILED' && pendingRelease(cluster) === undefined)
+          await clearPending(cluster);
+        return error;
+      },
       commit: async ({ read }) => void (await next.finish(await read(), provenance)),
     },
   };
