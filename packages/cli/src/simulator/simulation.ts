@@ -1,19 +1,13 @@
-import type { Overview } from '../cluster/overview/overview.ts';
-import type { CommandHost } from '../commands/parser/command.ts';
-import { rollback } from '../commands/rollback.ts';
-import { recordingHost } from '../commands/test-host.ts';
-import { applyApp } from '../deploy/app/apply.ts';
-import { compileApp } from '../deploy/app/file/compile.ts';
-import type { Project } from '../deploy/app/file/project.ts';
-import { planApp } from '../deploy/app/plan.ts';
-import { History } from '../deploy/releases/history.ts';
-import { SingleHostOrchestrator } from '../deploy/single-host.ts';
+/** Runs commands on a host in memory, and injects faults into their engine calls. */
 import { CliError } from '../model/errors.ts';
-import { TerminalProgress } from '../output/terminal-progress.ts';
+import { LOCK_LABEL } from '../model/labels.ts';
+import { type App, addImages, addOwnImages, CLUSTER, newHost } from './apps.ts';
+import { runLine } from './entry.ts';
+import { appContainers, startsEarly, violation } from './invariants.ts';
 import { type Link, memoryEngine } from './memory-engine.ts';
 import { MemoryHost } from './memory-host.ts';
-import { STARTUP_MS } from './memory-nodes.ts';
-import { clock } from './virtual-clock.ts';
+import { MemoryNodes } from './memory-nodes.ts';
+import { VirtualClock } from './virtual-clock.ts';
 
 export const FAULTS = ['kill', 'reboot', 'failure', 'lost reply'] as const;
 
@@ -23,134 +17,187 @@ export interface Fault {
   readonly after: number;
 }
 
-/** `killed`, or the error that the command reported. */
-type Failure = 'killed' | CliError;
+export interface Step {
+  /** The words after `rollcall`. `deploy VERSION` checks out that version and deploys its file. */
+  readonly line: string;
+  readonly fault?: Fault | undefined;
+  readonly delayMs?: number;
+  /** Runs before each engine call. */
+  readonly onCall?: (name: string, index: number) => void;
+}
 
-const CLUSTER = 'shop';
-const ROLLOUT = { watch: 0, 'ready-limit': 5 };
+export interface Outcome {
+  /** `done`, `killed`, or an error code. */
+  code: string;
+  stdout: string;
+  readonly calls: string[];
+  /** The number of calls that have changed a container of the app. */
+  changes: number;
+  /** The longest time for which it has held the lock. */
+  lockedMs: number;
+}
 
-/** Runs the real planner and executor on a host in memory. */
+/** The invariants are checked after all other calls. */
+const READS = /^(containers|life|health|exec|creation|network|exists|finishedImage|image\w+|read\w+)$/;
+const LATENCY_MS = 30;
+const PAUSE_MS = 1_000;
+/** Linux gives no process an ID above 2^22. */
+const NO_PROCESS = 2 ** 22 + 1;
+const LOCK = `rollcall.lock.${CLUSTER}`;
+
 export class Simulation {
-  readonly host = new MemoryHost();
-  /** The engine calls of the last command. */
-  calls: string[] = [];
-  /** Runs after every engine call, and throws if an invariant is violated. */
-  check: () => void = () => undefined;
-  readonly #output = recordingHost();
+  /** How many commands have run in this process. */
+  static commands = 0;
+  readonly app: App;
+  readonly host: MemoryHost;
+  /** The version that is checked out. */
+  version: string;
+  /** The commands, their output, and the faults. */
+  transcript: string;
+  /** For how long clients have received errors during the last commands. */
+  failingMs = 0;
 
-  constructor() {
-    clock.now = 0;
+  constructor(app: App, original?: Simulation) {
+    this.app = app;
+    this.host = original ? new MemoryHost(original.host) : newHost();
+    this.version = original?.version ?? '1';
+    this.transcript = original?.transcript ?? '';
   }
 
-  /** The output of all commands, with the faults. */
-  get transcript(): string {
-    return this.#output.text();
+  /** An app that has the releases 1 and 2. */
+  static async deployed(app: App): Promise<Simulation> {
+    const simulation = new Simulation(app);
+    for (const line of ['deploy 1', 'deploy 2']) await simulation.succeed(line);
+    simulation.transcript = '';
+    return simulation;
   }
 
-  /** @param services as `docker compose config` prints them @returns the number of changes in the plan */
-  async deploy(services: object, fault?: Fault): Promise<number | Failure> {
-    const file = { name: CLUSTER, 'x-rollcall': { 'balancer-image': 'balancer' }, services };
-    const { app, problems } = compileApp(file);
-    if (!app) throw new Error(JSON.stringify(problems));
-    const project: Partial<Project> = {
-      reject: (found) => {
-        if (found.length > 0) throw new Error(JSON.stringify(found));
-      },
+  fork(): Simulation {
+    return new Simulation(this.app, this);
+  }
+
+  error(problem: string, cause?: unknown): Error {
+    return new Error(`${problem}\n${this.transcript}`, { cause });
+  }
+
+  prune(): void {
+    this.transcript += '$ docker image prune -af\n';
+    this.host.images.prune();
+    addOwnImages(this.host);
+  }
+
+  /** Records a fault, and applies it if it concerns the host. */
+  strike({ kind, after }: Fault, call: string): void {
+    this.transcript += `* ${kind} at call ${after} (${call})\n`;
+    if (kind === 'reboot') this.host.reboot();
+  }
+
+  async succeed(line: string): Promise<Outcome> {
+    const outcome = await this.run({ line });
+    if (outcome.code !== 'done') throw this.error(`\`${line}\` failed with ${outcome.code}`);
+    return outcome;
+  }
+
+  async run(step: Step): Promise<Outcome> {
+    return (await this.together([step]))[0] as Outcome;
+  }
+
+  /** Runs commands as if on separate machines. @throws Error if an engine call violates an invariant */
+  async together(steps: readonly Step[]): Promise<Outcome[]> {
+    this.#endLockHolder();
+    this.host.advanceTo(this.host.now + PAUSE_MS);
+    const [clock, nodes] = [new VirtualClock(this.host.now), new MemoryNodes(this.host)];
+    try {
+      return await clock.run(Promise.all(steps.map((step) => this.#start(step, clock, nodes))));
+    } catch (error) {
+      throw this.error((error as Error).message, error);
+    } finally {
+      this.failingMs = nodes.failingMs;
+    }
+  }
+
+  /** Earlier commands have exited, which spares the next one the wait for their heartbeat. */
+  #endLockHolder(): void {
+    const holder = this.host.find(LOCK)?.labels[LOCK_LABEL]?.replace(/"pid":\d+/, `"pid":${NO_PROCESS}`);
+    if (holder) this.host.update(LOCK, { labels: { [LOCK_LABEL]: holder } });
+  }
+
+  async #start(step: Step, clock: VirtualClock, nodes: MemoryNodes): Promise<Outcome> {
+    await clock.sleep(step.delayMs ?? 0);
+    Simulation.commands += 1;
+    this.transcript += `$ ${step.line}\n`;
+    const line = this.#prepare(step.line);
+    const file = { name: CLUSTER, 'x-rollcall': {}, services: this.app(this.version) };
+    const outcome: Outcome = { code: '', stdout: '', calls: [], changes: 0, lockedMs: 0 };
+    const stderr = { write: (text: string) => (this.transcript += text) };
+    const write = (text: string) => {
+      outcome.stdout += text;
+      if (!line.includes('--json')) stderr.write(text);
     };
-    const loaded = {
-      app,
-      project: project as Project,
-      contents: new Map(),
-      checkout: undefined,
-      provenance: {},
-    };
-    const images = new Map(app.services.map(({ service }) => [service, { name: 'app', config: {} }]));
-    return await this.#run('deploy', fault, async (orchestrator, host) => {
-      const cluster = await orchestrator.read();
-      const [plan, history] = await Promise.all([planApp(loaded, images, cluster), History.read(cluster)]);
-      await applyApp(loaded, plan, { cluster, history }, orchestrator, ROLLOUT, host);
-      return plan.changes.length + plan.balancerChanges.length;
+    outcome.code = await new Promise<string>((exit, abort) => {
+      const engine = memoryEngine(this.host, nodes, this.#link(step, outcome, { clock, nodes, exit, abort }));
+      const { signal } = new AbortController();
+      const host = { clock, signal, stderr, stdout: { write }, connect: async () => engine };
+      runLine(line, file, host).then(exit, abort);
     });
+    return outcome;
   }
 
-  async rollback(fault?: Fault): Promise<undefined | Failure> {
-    const values = {
-      ...ROLLOUT,
-      release: undefined,
-      'dry-run': false,
-      yes: true,
-      cluster: CLUSTER,
-      file: [],
-    };
-    return await this.#run('rollback', fault, async (_, host) => void (await rollback.run(values, host)));
+  /** Does what the user does before a command. @returns the complete command line */
+  #prepare(line: string): string {
+    const [fromFile, checkedOut = this.version] = /^deploy(?: (\w+))?(?= -|$)/.exec(line) ?? [];
+    this.version = checkedOut;
+    const built = fromFile ? checkedOut : /app:(\w+)/.exec(line)?.[1];
+    if (built) addImages(this.host, built);
+    const words = fromFile ? line.replace(fromFile, 'deploy') : line;
+    const watches = /^(deploy|rollback|restart|up)\b/.test(line) && !line.includes('--watch');
+    return watches ? `${words} --watch 1 --ready-limit 5` : words;
   }
 
-  async problems(): Promise<Overview['problems'] | Failure> {
-    return await this.#run('ps', undefined, async (orchestrator) => (await orchestrator.status()).problems);
-  }
-
-  async history(): Promise<History> {
-    return await History.read({
-      name: CLUSTER,
-      engine: memoryEngine(this.host, async (_, effect) => effect()),
-    });
-  }
-
-  async #run<T>(
-    name: string,
-    fault: Fault | undefined,
-    command: (orchestrator: SingleHostOrchestrator, host: CommandHost) => Promise<T>,
-  ): Promise<T | Failure> {
-    const { stderr } = this.#output;
-    stderr.write(`$ ${name}\n`);
-    this.calls = [];
-    // A command takes about a second to start.
-    clock.now += 1000;
-    const outcome = new Promise<T | Failure>((resolve, reject) => {
-      const engine = memoryEngine(
-        this.host,
-        this.#link(fault, () => resolve('killed'), reject),
-      );
-      const unused = async () => undefined;
-      const host: CommandHost = {
-        ...this.#output,
-        signal: new AbortController().signal,
-        progress: new TerminalProgress(stderr),
-        directory: '/',
-        connect: async () => engine,
-        lock: unused,
-        render: String,
-        print: unused,
-        printJson: unused,
-        useComposeProject: unused,
-      };
-      command(new SingleHostOrchestrator(engine, CLUSTER, host), host).then(resolve, (error) =>
-        error instanceof CliError ? resolve(error) : reject(error),
-      );
-    });
-    return await clock.run(outcome);
-  }
-
-  #link(fault: Fault | undefined, kill: () => void, violate: (error: unknown) => void): Link {
-    return async (name, effect) => {
-      // Unequal latencies interleave concurrent calls.
-      await clock.sleep(1 + ((clock.now * 7 + name.length) % 5));
-      const kind = this.calls.push(name) - 1 === fault?.after ? fault.kind : undefined;
-      if (kind) this.#output.stderr.write(`* ${kind} at ${name}\n`);
-      if (kind === 'reboot') {
-        this.host.reboot();
-        clock.now += STARTUP_MS;
-      }
-      if (kind === 'kill' || kind === 'reboot') return await new Promise<never>(kill);
-      if (kind === 'failure') throw new CliError('ENGINE_FAILED', `${name} failed`);
+  #link({ line, fault, onCall }: Step, outcome: Outcome, { clock, nodes, exit, abort }: Process): Link {
+    const { host } = this;
+    const isOrdered = /^(deploy( \w+)?|rollback)$/.test(line);
+    let lock: { readonly id: string; readonly since: number } | undefined;
+    const checked = <T>(name: string, effect: () => T): T => {
+      if (READS.test(name)) return effect();
+      const before = new MemoryHost(host);
       const result = effect();
-      try {
-        this.check();
-      } catch (error) {
-        violate(error);
-      }
-      if (kind === 'lost reply') throw new CliError('ENGINE_ABSENT', `the reply to ${name} was lost`);
+      if (result !== undefined && result === host.find(LOCK)?.id)
+        lock = { id: String(result), since: host.now };
+      const holdsLock = lock && before.containers.has(lock.id);
+      if (lock && holdsLock) outcome.lockedMs = Math.max(outcome.lockedMs, host.now - lock.since);
+      const [was, own] = [appContainers(before), appContainers(host)];
+      const isChanged = was.length !== own.length || was.some((each, index) => each !== own[index]);
+      outcome.changes += Number(isChanged);
+      const problem =
+        violation(before, host) ||
+        (isChanged && !holdsLock && 'the app was changed without the lock') ||
+        (isOrdered && startsEarly(before, host) && 'a node was started before its dependency was ready');
+      if (problem) abort(new Error(`${problem}, by ${name}`));
       return result;
     };
+    const call = async <T>(name: string, effect: () => T): Promise<T> => {
+      // Unequal latencies interleave concurrent calls.
+      await clock.sleep(LATENCY_MS + ((outcome.calls.length * 7 + name.length) % 5));
+      if (outcome.code) return await new Promise<never>(() => undefined);
+      nodes.advanceTo(clock.now());
+      const index = outcome.calls.push(name) - 1;
+      onCall?.(name, index);
+      if (index !== fault?.after) return checked(name, effect);
+      this.strike(fault, name);
+      if (fault.kind === 'failure')
+        throw new CliError('ENGINE_FAILED', `${name} failed`, { cause: { statusCode: 500 } });
+      if (fault.kind !== 'lost reply') return await new Promise<never>(() => exit('killed'));
+      checked(name, effect);
+      throw new CliError('ENGINE_ABSENT', `the reply to ${name} was lost`, { cause: { code: 'ECONNRESET' } });
+    };
+    return { call, sleep: clock.sleep };
   }
+}
+
+interface Process {
+  readonly clock: VirtualClock;
+  readonly nodes: MemoryNodes;
+  readonly exit: (code: string) => void;
+  readonly abort: (error: Error) => void;
 }

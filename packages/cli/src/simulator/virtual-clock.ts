@@ -1,3 +1,5 @@
+import type { Clock } from '../model/async.ts';
+
 interface Timer {
   readonly at: number;
   readonly fire: () => void;
@@ -7,21 +9,26 @@ interface Timer {
 const HANG_MS = 3_600_000;
 
 /** Time that passes only when everything waits, and then jumps to the next timer. */
-export class VirtualClock {
-  now = 0;
+export class VirtualClock implements Clock {
+  #now: number;
   #timers: Timer[] = [];
 
-  /** Like `setTimeout` in node:timers/promises. */
-  readonly sleep = <T = void>(ms: number, value?: T, { signal }: { signal?: AbortSignal } = {}): Promise<T> =>
+  constructor(now: number) {
+    this.#now = now;
+  }
+
+  readonly now = (): number => this.#now;
+
+  readonly sleep = (ms: number, signal?: AbortSignal): Promise<void> =>
     new Promise((resolve, reject) => {
       signal?.throwIfAborted();
       const abort = () => reject(signal?.reason);
-      signal?.addEventListener('abort', abort, { once: true });
+      signal?.addEventListener('abort', abort);
       const fire = () => {
         signal?.removeEventListener('abort', abort);
-        resolve(value as T);
+        resolve();
       };
-      const at = this.now + ms;
+      const at = this.#now + ms;
       this.#timers.splice(this.#timers.findLastIndex((each) => each.at <= at) + 1, 0, { at, fire });
     });
 
@@ -29,19 +36,17 @@ export class VirtualClock {
   async run<T>(promise: Promise<T>): Promise<T> {
     let isSettled = false;
     void Promise.allSettled([promise]).then(() => (isSettled = true));
-    for (const deadline = this.now + HANG_MS; this.now < deadline; ) {
-      await new Promise(setImmediate);
-      if (isSettled) {
-        this.#timers = [];
-        return await promise;
-      }
+    // Real timers, such as those of the test runner, get their turn here.
+    await new Promise(setImmediate);
+    for (const deadline = this.#now + HANG_MS; !isSettled; ) {
       const timer = this.#timers.shift();
-      this.now = timer?.at ?? this.now;
-      timer?.fire();
+      if (!timer || timer.at > deadline) throw new Error('the command hangs, or waits without its clock');
+      this.#now = timer.at;
+      timer.fire();
+      // A tick runs after all pending promise callbacks, and costs no system call.
+      await new Promise(process.nextTick);
     }
-    throw new Error('the command hangs');
+    this.#timers = [];
+    return await promise;
   }
 }
-
-/** The clock that the simulator's tests put in place of Node's. */
-export const clock = new VirtualClock();

@@ -1,0 +1,55 @@
+/** Generates histories, and checks the recovery from each. */
+import { FLAWS } from './apps.ts';
+import { fingerprint } from './invariants.ts';
+import { checkDeploy, checkPs, checkRollback } from './recovery.ts';
+import type { Simulation, Step } from './simulation.ts';
+
+/** Explores the histories of one app. */
+export class Explorer {
+  histories = 0;
+  /** The states whose recovery has been checked. Most engine calls change nothing, so many histories share one. */
+  readonly states = new Set<string>();
+
+  /** Injects each kind of fault into each engine call of a command. */
+  async everyFault(start: Simulation, line: string): Promise<void> {
+    const calls = await this.everyCrash(start.fork(), { line });
+    for (let after = 0; after < calls; after += 1) {
+      for (const kind of ['failure', 'lost reply'] as const) {
+        const simulation = start.fork();
+        await simulation.run({ line, fault: { kind, after } });
+        await this.recover(simulation);
+      }
+    }
+  }
+
+  /**
+   * A killed command does nothing more, so one run with a copy of the host at each call covers all kills and reboots.
+   *
+   * @returns the number of calls
+   */
+  async everyCrash(simulation: Simulation, step: Step): Promise<number> {
+    const crashes: Simulation[] = [];
+    const onCall = (name: string, after: number) => {
+      for (const kind of ['kill', 'reboot'] as const) {
+        const crash = simulation.fork();
+        crash.strike({ kind, after }, name);
+        crashes.push(crash);
+      }
+    };
+    const { calls } = await simulation.run({ ...step, onCall });
+    for (const each of [...crashes, simulation]) await this.recover(each);
+    return calls.length;
+  }
+
+  /** Ends a history with `ps`, with `rollback` and with `deploy`, each on a copy of its state. */
+  async recover(simulation: Simulation): Promise<void> {
+    this.histories += 1;
+    const version = FLAWS.includes(simulation.version) ? '3' : simulation.version;
+    const state = `${version} ${fingerprint(simulation.host)}`;
+    if (this.states.has(state)) return;
+    await checkPs(simulation.fork());
+    await checkRollback(simulation.fork());
+    await checkDeploy(simulation.fork(), version);
+    this.states.add(state);
+  }
+}

@@ -1,0 +1,80 @@
+/** Invariants 5 to 7: what `deploy`, `rollback` and `ps` make of the state that a history has left. */
+import { CLUSTER, FLAWS } from './apps.ts';
+import {
+  appContainers,
+  deviations,
+  isMixed,
+  storedRelease,
+  type Versions,
+  versionsOf,
+} from './invariants.ts';
+import { serviceOf } from './memory-nodes.ts';
+import type { Simulation } from './simulation.ts';
+
+/** The commands that `ps` suggests; undefined if it reports no problem. */
+export async function suggestions(simulation: Simulation): Promise<string[] | undefined> {
+  const { problems } = JSON.parse((await simulation.succeed('ps --json')).stdout);
+  const text = problems.map((each: object) => `${Object.values(each).join(': ')}\n`).join('');
+  simulation.transcript += text;
+  return text ? [...new Set<string>(text.match(/(?<=`rollcall )[^`]+/g))] : undefined;
+}
+
+function committed({ host }: Simulation, number?: number): Versions | undefined {
+  const release = storedRelease(host, number);
+  return release && versionsOf(release, host);
+}
+
+/** A flaw can be committed if there was no working node to compare it with. No command can repair that release. */
+const isFlawed = (versions: Versions) => Object.values(versions).some((each) => FLAWS.includes(each ?? ''));
+
+/** @throws Error unless the app runs these versions, they are committed, and `ps` agrees */
+export async function requireWhole(
+  simulation: Simulation,
+  promise: string,
+  versions?: Versions,
+): Promise<void> {
+  const [deviation] = [versions ?? [], committed(simulation) ?? {}]
+    .flat()
+    .flatMap((each) => deviations(simulation.host, each));
+  if (deviation) throw simulation.error(`${promise}, but ${deviation}`);
+  if (await suggestions(simulation)) throw simulation.error(`${promise}, but ps reports a problem`);
+}
+
+export async function checkDeploy(simulation: Simulation, version: string): Promise<void> {
+  const services = Object.entries(simulation.app(version));
+  await simulation.succeed(`deploy ${version}`);
+  const versions = services.map(([name, { environment }]) => [name, environment?.['VERSION'] ?? version]);
+  await requireWhole(simulation, '5: deploy reaches the file', Object.fromEntries(versions));
+  for (const [name, { deploy }] of services) {
+    const nodes = appContainers(simulation.host).filter((each) => serviceOf(each) === name);
+    if (nodes.filter(({ state }) => state === 'running').length !== (deploy?.replicas ?? 1))
+      throw simulation.error(`5: ${name} has the wrong number of nodes`);
+  }
+  const { changes, stdout } = await simulation.succeed('deploy');
+  if (changes > 0 || !/no changes/i.test(stdout)) throw simulation.error('5: the next plan is not empty');
+}
+
+export async function checkRollback(simulation: Simulation): Promise<void> {
+  const current = storedRelease(simulation.host);
+  if (!current) return;
+  const isUnfinished =
+    isMixed(simulation.host, committed(simulation) ?? {}) ||
+    simulation.host.find(`rollcall.pending.${CLUSTER}`)?.labels['rollcall.pending'] === `${current.number}`;
+  const target = committed(simulation, isUnfinished ? current.number : (current.previous ?? 0));
+  if (!target || isFlawed(target)) return;
+  await simulation.succeed('rollback');
+  await requireWhole(simulation, '6: rollback reaches the last committed release', target);
+}
+
+export async function checkPs(simulation: Simulation): Promise<void> {
+  const versions = committed(simulation);
+  const lines = await suggestions(simulation);
+  if (versions && isFlawed(versions)) return;
+  const [deviation] = deviations(simulation.host, versions ?? {});
+  if (deviation && !lines?.length) throw simulation.error(`7: ps suggests nothing, but ${deviation}`);
+  for (const line of lines ?? []) {
+    const following = simulation.fork();
+    await following.succeed(line);
+    if (lines?.length === 1) await requireWhole(following, '7: the command that ps suggests works');
+  }
+}
