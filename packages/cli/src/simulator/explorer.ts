@@ -1,14 +1,13 @@
 /** Generates histories, and checks the recovery from each. */
 import { FLAWS } from './apps.ts';
-import { fingerprint } from './invariants.ts';
-import { checkDeploy, checkPs, checkRollback } from './recovery.ts';
+import { checkDeploy, checkPsAndRollback, oncePerState } from './recovery.ts';
 import type { Simulation, Step } from './simulation.ts';
 
 /** Explores the histories of one app. */
 export class Explorer {
   histories = 0;
-  /** The states whose recovery has been checked. Most engine calls change nothing, so many histories share one. */
-  readonly states = new Set<string>();
+  /** The distinct states that they have left. */
+  states = 0;
 
   /** Injects each kind of fault into each engine call of a command. */
   async everyFault(start: Simulation, line: string): Promise<void> {
@@ -45,11 +44,10 @@ export class Explorer {
   async recover(simulation: Simulation): Promise<void> {
     this.histories += 1;
     const version = FLAWS.includes(simulation.version) ? '3' : simulation.version;
-    const state = `${version} ${fingerprint(simulation.host)}`;
-    if (this.states.has(state)) return;
-    await checkPs(simulation.fork());
-    await checkRollback(simulation.fork());
-    await checkDeploy(simulation.fork(), version);
-    this.states.add(state);
+    await oncePerState(`recovery ${version}`, simulation, async () => {
+      this.states += 1;
+      await checkPsAndRollback(simulation.fork());
+      await checkDeploy(simulation.fork(), version);
+    });
   }
 }

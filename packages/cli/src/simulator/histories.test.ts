@@ -11,6 +11,7 @@ const EVERY_FAULT: Record<keyof typeof APPS, readonly string[]> = {
   'a web app with a busy worker': [],
   'a database that always restarts': ['deploy 3', 'deploy crash', 'rollback', 'restart db'],
   'a node with a named volume': ['deploy 3', 'deploy crash', 'restart'],
+  'a busy worker with a volume': [],
   'nodes with anonymous volumes, two at a time': [],
 };
 /** In every app, these get at least a kill and a reboot at each engine call. */
@@ -23,7 +24,7 @@ function series(hasWeb: boolean) {
     ...['rollback', 'rollback', 'restart'],
     ...(hasWeb ? ['scale 1', 'scale 3', 'up --image app:5', 'deploy app:errors'] : []),
   );
-  const fault = fc.record({ kind: fc.constantFrom(...FAULTS), after: fc.nat(200) });
+  const fault = fc.record({ kind: fc.constantFrom(...FAULTS), after: fc.nat(160) });
   const step = fc.record({ line, fault, delayMs: fc.nat(4_000) });
   const event = fc.oneof(
     { weight: 5, arbitrary: fc.tuple(step) },
@@ -71,7 +72,7 @@ describe.each(Object.entries(APPS))('%s', (name, app) => {
 
 it('has explored at least 10,000 histories', () => {
   const histories = explorers.reduce((sum, each) => sum + each.histories, 0);
-  const states = explorers.reduce((sum, each) => sum + each.states.size, 0);
+  const states = explorers.reduce((sum, each) => sum + each.states, 0);
   process.stdout.write(
     `${histories} histories, ${states} distinct states, ${Simulation.commands} commands\n`,
   );

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { APPS, FLAWS } from './apps.ts';
 import { storedRelease } from './invariants.ts';
-import { checkDeploy, checkPs, requireWhole, suggestions } from './recovery.ts';
+import { checkDeploy, checkPsAndRollback, requireWhole, suggestions } from './recovery.ts';
 import { type Fault, Simulation } from './simulation.ts';
 
 const WEB = APPS['a web app with a migration'];
@@ -106,14 +106,14 @@ describe('ps', () => {
     const simulation = await Simulation.deployed(DATABASE);
     await interrupt(simulation, line, kind, call);
     expect(await suggestions(simulation)).toHaveLength(1);
-    await checkPs(simulation);
+    await checkPsAndRollback(simulation);
   });
 
   it('suggests a command that starts a stopped database', async () => {
     const simulation = await Simulation.deployed(WORKER);
     simulation.host.stop('shop-db1');
     expect(await suggestions(simulation)).toEqual(['restart db']);
-    await checkPs(simulation);
+    await checkPsAndRollback(simulation);
   });
 });
 

@@ -1,5 +1,6 @@
 /** Invariants 5 to 7: what `deploy`, `rollback` and `ps` make of the state that a history has left. */
-import { CLUSTER, FLAWS } from './apps.ts';
+import { createHash } from 'node:crypto';
+import { FLAWS } from './apps.ts';
 import {
   appContainers,
   deviations,
@@ -10,6 +11,17 @@ import {
 } from './invariants.ts';
 import { serviceOf } from './memory-nodes.ts';
 import type { Simulation } from './simulation.ts';
+
+const passed = new Set<string>();
+
+/** Skips a check that has passed for an equal state. Most engine calls change nothing, and most recoveries end alike. */
+export async function oncePerState(name: string, simulation: Simulation, check: () => Promise<void>): Promise<void> {
+  const state = [name, JSON.stringify(simulation.app('1')), fingerprint(simulation.host)].join();
+  const key = createHash('sha1').update(state).digest('base64');
+  if (passed.has(key)) return;
+  await check();
+  passed.add(key);
+}
 
 /** The commands that `ps` suggests; undefined if it reports no problem. */
 export async function suggestions(simulation: Simulation): Promise<string[] | undefined> {
@@ -37,7 +49,9 @@ export async function requireWhole(
     .flat()
     .flatMap((each) => deviations(simulation.host, each));
   if (deviation) throw simulation.error(`${promise}, but ${deviation}`);
+  await oncePerState('ps', simulation, async () => {
   if (await suggestions(simulation)) throw simulation.error(`${promise}, but ps reports a problem`);
+});
 }
 
 export async function checkDeploy(simulation: Simulation, version: string): Promise<void> {
@@ -50,29 +64,34 @@ export async function checkDeploy(simulation: Simulation, version: string): Prom
     if (nodes.filter(({ state }) => state === 'running').length !== (deploy?.replicas ?? 1))
       throw simulation.error(`5: ${name} has the wrong number of nodes`);
   }
+  await oncePerState(`plan ${version}`, simulation, async () => {
   const { changes, stdout } = await simulation.succeed('deploy');
   if (changes > 0 || !/no changes/i.test(stdout)) throw simulation.error('5: the next plan is not empty');
+});
 }
 
-export async function checkRollback(simulation: Simulation): Promise<void> {
+/** @param isSuggested by `ps`, in which case it must not go back further than the current release */
+async function checkRollback(simulation: Simulation, isSuggested: boolean): Promise<void> {
   const current = storedRelease(simulation.host);
+  if (!current && isSuggested) throw simulation.error('7: ps suggests a rollback, but there is no release');
   if (!current) return;
-  const isUnfinished =
-    isMixed(simulation.host, committed(simulation) ?? {}) ||
-    simulation.host.find(`rollcall.pending.${CLUSTER}`)?.labels['rollcall.pending'] === `${current.number}`;
+  const isUnfinished = isSuggested ||
+    isMixed(simulation.host, committed(simulation) ?? {});
   const target = committed(simulation, isUnfinished ? current.number : (current.previous ?? 0));
   if (!target || isFlawed(target)) return;
   await simulation.succeed('rollback');
   await requireWhole(simulation, '6: rollback reaches the last committed release', target);
 }
 
-export async function checkPs(simulation: Simulation): Promise<void> {
+/** Runs each command that `ps` suggests, and a rollback, on a copy. */
+export async function checkPsAndRollback(simulation: Simulation): Promise<void> {
   const versions = committed(simulation);
   const lines = await suggestions(simulation);
+  await checkRollback(simulation.fork(), lines?.includes('rollback') === true);
   if (versions && isFlawed(versions)) return;
   const [deviation] = deviations(simulation.host, versions ?? {});
   if (deviation && !lines?.length) throw simulation.error(`7: ps suggests nothing, but ${deviation}`);
-  for (const line of lines ?? []) {
+  for (const line of lines?.filter((each) => each !== 'rollback') ?? []) {
     const following = simulation.fork();
     await following.succeed(line);
     if (lines?.length === 1) await requireWhole(following, '7: the command that ps suggests works');

@@ -39,7 +39,7 @@ export interface Outcome {
 
 /** The invariants are checked after all other calls. */
 const READS = /^(containers|life|health|exec|creation|network|exists|finishedImage|image\w+|read\w+)$/;
-const LATENCY_MS = 30;
+const LATENCY_MS = 50;
 const PAUSE_MS = 1_000;
 /** Linux gives no process an ID above 2^22. */
 const NO_PROCESS = 2 ** 22 + 1;

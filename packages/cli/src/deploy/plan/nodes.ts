@@ -7,6 +7,7 @@ import { safeOrder } from '../../model/safe-order.ts';
 import { undrainInterrupted } from '../execute/displace.ts';
 import { type Batch, inBatches, withCanary } from './batches.ts';
 import { whyOutdated } from './changes.ts';
+import type { Observed } from './observe.ts';
 import { call, type Part, removal, type Step } from './steps.ts';
 import { UNRESOLVED, type Workload } from './workload.ts';
 
@@ -23,25 +24,27 @@ interface Succession {
 
 /**
  * Plans the nodes of one service. A successor gets a new name, and starts in the order that is safe for its volumes.
- *
- * @param unavailable the running nodes that serve no requests. Scaling down removes them before those that do.
+ * Scaling down first removes the nodes that serve no requests.
  */
 export function planNodes(
   workload: Workload,
   found: readonly FoundContainer[],
   names: Names,
-  unavailable: ReadonlySet<string>,
+  { unavailable, finishing }: Pick<Observed, 'unavailable' | 'finishing'>,
 ): NodesPart {
   const { service, count, spec, imageId = UNRESOLVED, strategy = {} } = workload;
   const { prefix = currentPrefix(found, service) } = workload;
   const newNode = (): DesiredContainer => ({ node: names.take(prefix), role: 'backend', spec, imageId });
-  const isCurrent = (each: FoundContainer) => whyOutdated(each, workload).length === 0;
+  const orderFor = (old: readonly FoundContainer[]) => strategy.order ?? safeOrder(old, found, spec);
+  // A stop cannot be reverted, and a new worker takes jobs at once.
+  const isSpent = (each: FoundContainer) => finishing.has(each.node) && orderFor([each]) === 'start-first';
+  const isCurrent = (each: FoundContainer) => !isSpent(each) && whyOutdated(each, workload).length === 0;
   if (count === 0) {
     const after = planNoNodes(found, found.filter(isCurrent), newNode);
     return { before: [], create: [], start: [], batches: [], after };
   }
   // After an interrupted update, the up-to-date node keeps the slot. The others are removed once it is ready.
-  const inOrder = found.toSorted((a, b) => Number(isCurrent(b)) - Number(isCurrent(a)) || liveFirst(a, b));
+  const inOrder = found.toSorted((a, b) => Number(isCurrent(b)) - Number(isCurrent(a)) || Number(isSpent(a)) - Number(isSpent(b)) || liveFirst(a, b));
   const slots = groupBySlot(inOrder);
   const isServing = ({ first }: Slot) => isLive(first) && !unavailable.has(first.node);
   const current = slots
@@ -51,7 +54,6 @@ export function planNodes(
   const outdated = slots.filter(
     ({ first }) => !isCurrent(first) && (isLive(first) || first.mounts.some(isAnonymous)),
   );
-  const orderFor = (old: readonly FoundContainer[]) => strategy.order ?? safeOrder(old, found, spec);
   const staying = current.slice(0, count);
   // Going back to a stopped node is a replacement, too, if it must not run alongside the one that took its slot.
   const mustStopFirst = ({ first, more }: Slot) =>

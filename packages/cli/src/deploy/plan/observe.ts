@@ -1,5 +1,6 @@
 import { allContainers, type Cluster } from '../../cluster/cluster.ts';
-import { isDrained, readStatuses } from '../../cluster/node-status.ts';
+import { isDrained, readStatuses, workerState } from '../../cluster/node-status.ts';
+import { halfReplaced } from '../../cluster/overview/unfinished.ts';
 import type { EngineNetwork } from '../../engine/engine.ts';
 import { withEqualImages } from '../../images/retention/equal-images.ts';
 import { all } from '../../model/async.ts';
@@ -24,6 +25,8 @@ export interface Observed {
   readonly failedJobs: ReadonlySet<string>;
   /** The running nodes that serve no requests, in services that are being scaled down. */
   readonly unavailable: ReadonlySet<string>;
+  /** The workers that an interrupted replacement has left in their last job. The engine may be stopping them. */
+  readonly finishing: ReadonlySet<string>;
   /** A stand-in is the only one that serves the ports of the first balancer. */
   readonly isStoodIn: boolean;
   /** The first balancer's next image supports port holders. */
@@ -33,11 +36,12 @@ export interface Observed {
 export async function observe(desired: DesiredApp, context: DeployContext): Promise<Observed> {
   const { name, engine } = context;
   const { workloads = [], balancers = [], sidecars = [] } = desired;
-  const [containers, network, failedJobs, unavailable, stoodIn, usesHolders] = await Promise.all([
+  const [containers, network, failedJobs, unavailable, finishing, stoodIn, usesHolders] = await Promise.all([
     withEqualImages(allContainers(context), [...balancers, ...workloads, ...sidecars], engine),
     engine.network(name),
     all(workloads, (each) => failedJob(each, context)),
     all(workloads, (each) => unavailableNodes(each, context)),
+    finishingWorkers(context),
     isStoodIn(context.containers, context),
     supportsHolders(desired, context),
   ]);
@@ -47,6 +51,7 @@ export async function observe(desired: DesiredApp, context: DeployContext): Prom
     network,
     failedJobs: new Set(failedJobs.flat()),
     unavailable: new Set(unavailable.flat()),
+    finishing: new Set(finishing),
     isStoodIn: stoodIn,
     usesHolders,
   };
@@ -72,6 +77,13 @@ async function unavailableNodes(
     const status = statuses.get(node);
     return state === 'paused' || isDrained(status) || status?.problem !== undefined ? [node] : [];
   });
+}
+
+async function finishingWorkers(cluster: Cluster): Promise<string[]> {
+  const nodes = halfReplaced(cluster).filter((each) => each.role === 'backend' && isLive(each));
+  return [...(await readStatuses(cluster.engine, nodes))].flatMap(([node, status]) =>
+    workerState(status) && status?.phase === 'draining' ? [node] : [],
+  );
 }
 
 async function supportsHolders(

@@ -78,7 +78,7 @@ function planStage(stage: ChangeStage, changes: readonly ServiceChange[], planni
   const local = nodes.filter((each) => !scheduled.includes(each));
   const balancers =
     stage.balancers && desired.balancers && !scheduler ? [planBalancers(desired.balancers, observed)] : [];
-  const services = local.map((each) => planNodes(each, own(each), names, observed.unavailable));
+  const services = local.map((each) => planNodes(each, own(each), names, observed));
 
   const parts = [...balancers, ...services];
   const shared = services.filter(({ batches }) => desired.whole && canShare(batches));

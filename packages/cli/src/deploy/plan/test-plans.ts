@@ -17,6 +17,7 @@ export function planFor(
     network: undefined,
     failedJobs: new Set(),
     unavailable: new Set(),
+    finishing: new Set(),
     isStoodIn: false,
     usesHolders: true,
     ...more,
