@@ -56,7 +56,12 @@ export const APPS = {
   }),
   'a node with a named volume': (version) => ({ store: { ...nodes(version, 1), volumes: NAMED } }),
   'a busy worker with a volume': (version) => ({
-    jobs: { ...nodes(version, 1, { port: 'none' }), environment: { JOB_SECONDS: '7' }, stop_grace_period: '10m', volumes: NAMED },
+    jobs: {
+      ...nodes(version, 1, { port: 'none' }),
+      environment: { JOB_SECONDS: '7' },
+      stop_grace_period: '10m',
+      volumes: NAMED,
+    },
   }),
   'nodes with anonymous volumes, two at a time': (version) => ({
     store: {

@@ -4,6 +4,7 @@ import { FLAWS } from './apps.ts';
 import {
   appContainers,
   deviations,
+  fingerprint,
   isMixed,
   storedRelease,
   type Versions,
@@ -15,7 +16,11 @@ import type { Simulation } from './simulation.ts';
 const passed = new Set<string>();
 
 /** Skips a check that has passed for an equal state. Most engine calls change nothing, and most recoveries end alike. */
-export async function oncePerState(name: string, simulation: Simulation, check: () => Promise<void>): Promise<void> {
+export async function oncePerState(
+  name: string,
+  simulation: Simulation,
+  check: () => Promise<void>,
+): Promise<void> {
   const state = [name, JSON.stringify(simulation.app('1')), fingerprint(simulation.host)].join();
   const key = createHash('sha1').update(state).digest('base64');
   if (passed.has(key)) return;
@@ -50,8 +55,8 @@ export async function requireWhole(
     .flatMap((each) => deviations(simulation.host, each));
   if (deviation) throw simulation.error(`${promise}, but ${deviation}`);
   await oncePerState('ps', simulation, async () => {
-  if (await suggestions(simulation)) throw simulation.error(`${promise}, but ps reports a problem`);
-});
+    if (await suggestions(simulation)) throw simulation.error(`${promise}, but ps reports a problem`);
+  });
 }
 
 export async function checkDeploy(simulation: Simulation, version: string): Promise<void> {
@@ -65,9 +70,9 @@ export async function checkDeploy(simulation: Simulation, version: string): Prom
       throw simulation.error(`5: ${name} has the wrong number of nodes`);
   }
   await oncePerState(`plan ${version}`, simulation, async () => {
-  const { changes, stdout } = await simulation.succeed('deploy');
-  if (changes > 0 || !/no changes/i.test(stdout)) throw simulation.error('5: the next plan is not empty');
-});
+    const { changes, stdout } = await simulation.succeed('deploy');
+    if (changes > 0 || !/no changes/i.test(stdout)) throw simulation.error('5: the next plan is not empty');
+  });
 }
 
 /** @param isSuggested by `ps`, in which case it must not go back further than the current release */
@@ -75,8 +80,7 @@ async function checkRollback(simulation: Simulation, isSuggested: boolean): Prom
   const current = storedRelease(simulation.host);
   if (!current && isSuggested) throw simulation.error('7: ps suggests a rollback, but there is no release');
   if (!current) return;
-  const isUnfinished = isSuggested ||
-    isMixed(simulation.host, committed(simulation) ?? {});
+  const isUnfinished = isSuggested || isMixed(simulation.host, committed(simulation) ?? {});
   const target = committed(simulation, isUnfinished ? current.number : (current.previous ?? 0));
   if (!target || isFlawed(target)) return;
   await simulation.succeed('rollback');

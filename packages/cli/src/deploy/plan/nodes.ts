@@ -44,7 +44,12 @@ export function planNodes(
     return { before: [], create: [], start: [], batches: [], after };
   }
   // After an interrupted update, the up-to-date node keeps the slot. The others are removed once it is ready.
-  const inOrder = found.toSorted((a, b) => Number(isCurrent(b)) - Number(isCurrent(a)) || Number(isSpent(a)) - Number(isSpent(b)) || liveFirst(a, b));
+  const inOrder = found.toSorted(
+    (a, b) =>
+      Number(isCurrent(b)) - Number(isCurrent(a)) ||
+      Number(isSpent(a)) - Number(isSpent(b)) ||
+      liveFirst(a, b),
+  );
   const slots = groupBySlot(inOrder);
   const isServing = ({ first }: Slot) => isLive(first) && !unavailable.has(first.node);
   const current = slots
