@@ -35,7 +35,7 @@ export const SLOW = testFiles({
     'django-example',
     'protection',
   ],
-  'packages/cli': ['cli', 'rollback', 'upgrade', 'port-holders'],
+  'packages/cli': ['cli', 'rollback', 'upgrade', 'port-holders', 'long-jobs'],
   'tools/bench': ['quick'],
   'tools/lab': ['lab'],
   'tools/churn': ['churn'],

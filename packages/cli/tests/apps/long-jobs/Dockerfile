@@ -1,0 +1,2 @@
+FROM rollcall/webapp
+COPY web.mjs worker.mjs /app/
