@@ -1,6 +1,6 @@
 /** Invariants 5 to 7: what `deploy`, `rollback` and `ps` make of the state that a history has left. */
 import { createHash } from 'node:crypto';
-import { FLAWS } from './apps.ts';
+import { CLUSTER, FLAWS } from './apps.ts';
 import {
   appContainers,
   deviations,
@@ -75,12 +75,15 @@ export async function checkDeploy(simulation: Simulation, version: string): Prom
   });
 }
 
-/** @param isSuggested by `ps`, in which case it must not go back further than the current release */
+/** @param isSuggested by `ps`, in which case it must only revert the unfinished change */
 async function checkRollback(simulation: Simulation, isSuggested: boolean): Promise<void> {
   const current = storedRelease(simulation.host);
   if (!current && isSuggested) throw simulation.error('7: ps suggests a rollback, but there is no release');
   if (!current) return;
-  const isUnfinished = isSuggested || isMixed(simulation.host, committed(simulation) ?? {});
+  const pending = simulation.host.find(`rollcall.pending.${CLUSTER}`)?.labels['rollcall.pending'];
+  const isUnfinished =
+    (pending ? Number(pending) === current.number : isSuggested) ||
+    isMixed(simulation.host, committed(simulation) ?? {});
   const target = committed(simulation, isUnfinished ? current.number : (current.previous ?? 0));
   if (!target || isFlawed(target)) return;
   await simulation.succeed('rollback');

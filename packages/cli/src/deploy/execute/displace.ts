@@ -112,8 +112,7 @@ async function withoutLock(context: StepContext, wait: () => Promise<unknown>): 
   const before = await state();
   await context.unlock();
   const [outcome] = await Promise.allSettled([wait()]);
-  await context.relock();
-  if (!isDeepStrictEqual(await state(), before)) {
+  if (!isDeepStrictEqual(await context.relock().then(state).catch(asLostLock), before)) {
     throw new CliError(
       'CLUSTER_TAKEN_OVER',
       'another command changed the cluster while a worker finished its job',
@@ -123,6 +122,15 @@ async function withoutLock(context: StepContext, wait: () => Promise<unknown>): 
     );
   }
   if (outcome.status === 'rejected') throw outcome.reason;
+}
+
+/** A rollback must not run without the lock, or without knowing what other commands have changed. */
+function asLostLock(error: unknown): never {
+  if (!(error instanceof CliError) || error.code !== 'ENGINE_FAILED') throw error;
+  throw new CliError('CLUSTER_TAKEN_OVER', `could not resume after a worker's job: ${error.message}`, {
+    advice: msg`Check the cluster with ${suggest('ps')}, then run the command again.`,
+    cause: error,
+  });
 }
 
 export async function restore(

@@ -55,7 +55,8 @@ export async function startAll(
       await engine.start(id);
     } catch (error) {
       // A container that cannot start, such as for a taken port, would block its name.
-      if (!wasCreated) await engine.remove(id);
+      // If only the response was lost, it is running, and may have taken a job.
+      if (!wasCreated && (await engine.life(id)).state !== 'running') await engine.remove(id);
       throw error;
     }
     progress.done(container.node, `started from ${shortImage(container.spec.image)}`);
