@@ -16,7 +16,11 @@ class SlowFirstSequencer extends BaseSequencer {
 export default defineConfig({
   root: path('.'),
   // Packages resolve to their sources, so unit tests need no build.
-  resolve: { conditions: ['@rollcall/source'] },
+  resolve: {
+    conditions: ['@rollcall/source'],
+    // The package does not export its test helpers, because they are not published.
+    alias: { '@rollcall/deploy/testing': path('packages/deploy/src/testing.ts') },
+  },
   ssr: { resolve: { conditions: ['@rollcall/source'] } },
   plugins: [
     {

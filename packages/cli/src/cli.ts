@@ -1,11 +1,10 @@
+import { CliError, CommandExit, commandLine, EXIT, msg } from '@rollcall/deploy';
 import { findCommand } from './commands/index.ts';
 import { commandName } from './commands/parser/command.ts';
 import { parseCommandLine } from './commands/parser/parse.ts';
 import { runCommand } from './commands/parser/run.ts';
 import { Suggestions } from './commands/parser/suggestions.ts';
 import type { Host } from './host.ts';
-import { CliError, CommandExit, EXIT } from './model/errors.ts';
-import { commandLine, msg } from './model/message.ts';
 import { clearLine } from './output/terminal-progress.ts';
 import { createPaint } from './output/text.ts';
 

@@ -1,6 +1,5 @@
 import type { Readable } from 'node:stream';
-import type { Engine } from './engine/engine.ts';
-import type { Clock } from './model/async.ts';
+import type { Clock, Engine } from '@rollcall/deploy';
 import type { Output } from './output/stream.ts';
 
 /** The environment in which a command runs. */

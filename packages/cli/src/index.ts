@@ -1,6 +1,5 @@
+export { CliError, type CliErrorCode, type Engine, EXIT } from '@rollcall/deploy';
+export { connect } from '@rollcall/drivers';
 export { rollcall } from './cli.ts';
-export { connect } from './engine/connect.ts';
-export type { Engine } from './engine/engine.ts';
 export type { Host } from './host.ts';
-export { CliError, type CliErrorCode, EXIT } from './model/errors.ts';
 export type { Output } from './output/stream.ts';

@@ -2,8 +2,9 @@
 import { setImmediate } from 'node:timers/promises';
 import { isatty } from 'node:tty';
 import { fileURLToPath } from 'node:url';
+import { EXIT } from '@rollcall/deploy';
+import { connect } from '@rollcall/drivers';
 import { report, rollcall } from './cli.ts';
-import { EXIT } from './model/errors.ts';
 import { outputError } from './output/stream.ts';
 
 const interrupt = new AbortController();
@@ -37,8 +38,7 @@ const code = await rollcall(words, {
   },
   // Every bundle has the images' labels here. Only the package `rollcall` also has their sources.
   imageSources: fileURLToPath(new URL('image-sources', import.meta.url)),
-  // The Docker client is slow to load, so it is imported on demand.
-  connect: async () => await (await import('./engine/connect.ts')).connect(),
+  connect,
 });
 // The error of a last write is emitted after the command has returned.
 await setImmediate();

@@ -1,6 +1,6 @@
 import { Stage, threeFreePorts, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { DockerEngine } from '../src/engine/docker-engine.ts';
+import { DockerEngine } from '../../drivers/src/docker/docker-engine.ts';
 import { ClusterUnderTest, imageWith, lostDuring } from './cluster-under-test.ts';
 import { run } from './terminal.ts';
 

@@ -1,12 +1,11 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { type Overview, readCluster } from '@rollcall/deploy';
+import { connect } from '@rollcall/drivers';
 import { buildImage, connectEngine } from '@rollcall/engine';
 import { AMPLE_TIME, request, type Stage, threeFreePorts, until } from '@rollcall/testkit';
 import { expect, onTestFinished } from 'vitest';
-import { readCluster } from '../src/cluster/cluster.ts';
-import type { Overview } from '../src/cluster/overview/overview.ts';
-import { connect } from '../src/engine/connect.ts';
 import { type Outcome, run, succeed, Terminal } from './terminal.ts';
 
 const workspace = fileURLToPath(new URL('../../..', import.meta.url));

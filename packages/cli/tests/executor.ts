@@ -1,15 +1,16 @@
 /** For tests that drive the executor without a command. */
-import { findTemplate } from '../src/cluster/lookup.ts';
-import { createContext } from '../src/deploy/context.ts';
-import type { DriverContext } from '../src/deploy/driver.ts';
-import { execute } from '../src/deploy/execute/execute.ts';
-import { finishJobs, runHook } from '../src/deploy/execute/job.ts';
-import { checkedPlan } from '../src/deploy/plan/checked-plan.ts';
-import type { Operation } from '../src/deploy/plan/steps.ts';
-import { DockerDriver } from '../src/deploy/single-host.ts';
-import { connect } from '../src/engine/connect.ts';
-import { systemClock } from '../src/model/async.ts';
-import type { Progress } from '../src/model/progress.ts';
+import {
+  checkedPlan,
+  createContext,
+  type DriverContext,
+  execute,
+  findTemplate,
+  type Operation,
+  type Progress,
+  systemClock,
+} from '@rollcall/deploy';
+import { connect, DockerDriver } from '@rollcall/drivers';
+import { finishJobs, runHook } from '../../deploy/src/execute/job.ts';
 
 /** Reads a cluster without taking its lock. */
 export async function openContext(

@@ -1,10 +1,9 @@
+import { keepLogs, readCluster } from '@rollcall/deploy';
+import { foundContainer, recordedProgress } from '@rollcall/deploy/testing';
+import { connect } from '@rollcall/drivers';
 import { Stage } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { readCluster } from '../src/cluster/cluster.ts';
-import { keepLogs, logsVolume, readKeptLogs } from '../src/cluster/kept-logs.ts';
-import { connect } from '../src/engine/connect.ts';
-import { foundContainer } from '../src/model/test-containers.ts';
-import { recordedProgress } from '../src/model/test-progress.ts';
+import { logsVolume, readKeptLogs } from '../../deploy/src/cluster/kept-logs.ts';
 import { ClusterUnderTest, imageWith } from './cluster-under-test.ts';
 
 const SERVER = `console.log('version', process.env.VERSION, '€');

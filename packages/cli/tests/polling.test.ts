@@ -1,11 +1,9 @@
+import { type Engine, readBalancerState, readStatus } from '@rollcall/deploy';
+import { foundBalancer } from '@rollcall/deploy/testing';
+import { connect } from '@rollcall/drivers';
 import { Cluster, type TestContainer, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
-import { readBalancerState } from '../src/cluster/balancer-state.ts';
-import { readStatus } from '../src/cluster/node-status.ts';
-import { connect } from '../src/engine/connect.ts';
-import type { Engine } from '../src/engine/engine.ts';
-import { pollProgram } from '../src/engine/poll-program.ts';
-import { foundBalancer } from '../src/model/test-containers.ts';
+import { pollProgram } from '../../deploy/src/engine/poll-program.ts';
 
 let cluster: Cluster;
 let container: TestContainer;

@@ -1,10 +1,8 @@
+import { checkedPlan, execute, type Spec } from '@rollcall/deploy';
+import { recordedProgress } from '@rollcall/deploy/testing';
 import { AMPLE_TIME, request, Stage, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { withServiceNames } from '../src/deploy/app/service-names.ts';
-import { execute } from '../src/deploy/execute/execute.ts';
-import { checkedPlan } from '../src/deploy/plan/checked-plan.ts';
-import type { Spec } from '../src/model/container.ts';
-import { recordedProgress } from '../src/model/test-progress.ts';
+import { withServiceNames } from '../../app-file/src/service-names.ts';
 import { ClusterUnderTest } from './cluster-under-test.ts';
 import { openContext, runBeforeDeploy } from './executor.ts';
 

@@ -1,6 +1,6 @@
+import type { Overview } from '@rollcall/deploy';
 import { request, Stage, type TestContainer, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { Overview } from '../src/cluster/overview/overview.ts';
 import { ClusterUnderTest, imageWith, lostDuring } from './cluster-under-test.ts';
 
 /** A web server without any part of Rollcall that responds with its host name, as the demo app does. */

@@ -1,5 +1,5 @@
+import { connect } from '@rollcall/drivers';
 import { rollcall } from '../src/cli.ts';
-import { connect } from '../src/engine/connect.ts';
 
 export interface Outcome {
   readonly code: number;

@@ -1,10 +1,9 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { connect, VERSION } from '@rollcall/drivers';
 import { writeSources } from '@rollcall/images';
 import { Stage } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { connect } from '../src/engine/connect.ts';
-import { VERSION } from '../src/model/version.ts';
 import { ClusterUnderTest, imageWith, lostDuring, PATIENCE } from './cluster-under-test.ts';
 import { type Outcome, Terminal } from './terminal.ts';
 

@@ -4,18 +4,13 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
+import { prepareImages } from '@rollcall/app-file';
+import { CliError, type Engine } from '@rollcall/deploy';
+import { recordedProgress } from '@rollcall/deploy/testing';
+import { Compose, connect, connectTo } from '@rollcall/drivers';
 import { dockerTool, RemoteServer, Stage } from '@rollcall/testkit';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import {
-  type ImageSession,
-  type ImageSource,
-  prepareImages,
-} from '../../../packages/cli/src/deploy/app/images.ts';
-import { Compose } from '../../../packages/cli/src/deploy/compose/program.ts';
-import { connect, connectTo } from '../../../packages/cli/src/engine/connect.ts';
-import type { Engine } from '../../../packages/cli/src/engine/engine.ts';
-import { CliError } from '../../../packages/cli/src/model/errors.ts';
-import { recordedProgress } from '../../../packages/cli/src/model/test-progress.ts';
+import type { ImageSession, ImageSource } from '../../../packages/app-file/src/images/images.ts';
 import { LOGIN, startRegistry } from './registry.ts';
 
 const FOREIGN = process.arch === 'arm64' ? 'amd64' : 'arm64';

@@ -1,14 +1,12 @@
 /** The life of a cluster on Debian's newest Docker with the containerd image store. Each test continues the last. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { recordedProgress } from '@rollcall/deploy/testing';
+import { connect, connectTo, shipImage, VERSION } from '@rollcall/drivers';
 import { buildImage } from '@rollcall/engine';
 import { AMPLE_TIME, request, Stage, until } from '@rollcall/testkit';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { callApi } from '../../../packages/cli/src/engine/call-api.ts';
-import { connect, connectTo } from '../../../packages/cli/src/engine/connect.ts';
-import { shipImage } from '../../../packages/cli/src/images/ship/ship.ts';
-import { recordedProgress } from '../../../packages/cli/src/model/test-progress.ts';
-import { VERSION } from '../../../packages/cli/src/model/version.ts';
+import { callApi } from '../../../packages/drivers/src/docker/call-api.ts';
 import { ContainerdHost } from './containerd-host.ts';
 import { HubMirror } from './hub-mirror.ts';
 import { workspace } from './packed.ts';

@@ -2,10 +2,10 @@ import { execFile } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { parseEnvFile } from '@rollcall/app-file';
 import { dockerTool, Stage } from '@rollcall/testkit';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { parseEnvFile } from '../../../packages/cli/src/deploy/desired/env-syntax.ts';
 
 const text = (...units: string[]) =>
   fc.string({ unit: fc.constantFrom(...'an1 #={}é\t', '$$', '$H', `\${H}`, ...units), maxLength: 6 });

@@ -7,16 +7,16 @@ import { expect, onTestFinished, test } from 'vitest';
 
 const workspace = fileURLToPath(new URL('../../..', import.meta.url));
 
-/** The imports of package `to` in package `from` that the workspace's linter rejects. */
+/** The imports of `to`, a package or a built-in module, in package `from` that the workspace's linter rejects. */
 async function rejected(imports: [from: string, to: string][]): Promise<[string, string][]> {
   const directory = await mkdtemp(join(tmpdir(), 'rollcall-'));
   onTestFinished(() => rm(directory, { recursive: true }));
   await cp(join(workspace, 'biome.json'), join(directory, 'biome.json'));
-  const fileOf = (from: string, to: string) => `packages/${from}/src/${to}.ts`;
+  const fileOf = (from: string, to: string) => `packages/${from}/src/${to.replace(':', '-')}.ts`;
   for (const [from, to] of imports) {
     const file = join(directory, fileOf(from, to));
     await mkdir(dirname(file), { recursive: true });
-    await writeFile(file, `export * from '@rollcall/${to}';\n`);
+    await writeFile(file, `export * from '${to.startsWith('node:') ? to : `@rollcall/${to}`}';\n`);
   }
   const { stdout } = spawnSync(
     join(workspace, 'node_modules/.bin/biome'),
@@ -45,6 +45,12 @@ test('packages import only packages of lower layers', async () => {
     ['service-settings', 'haproxy-handler'],
     ['docker', 'images'],
     ['images', 'cli'],
+    ['deploy', 'drivers'],
+    ['deploy', 'images'],
+    ['deploy', 'cli'],
+    ['drivers', 'app-file'],
+    ['app-file', 'cli'],
+    ['haproxy-handler', 'deploy'],
     ['handler', 'haproxy-handler'],
     ['handler', 'cli'],
     ['handler', 'backend'],
@@ -75,8 +81,18 @@ test('packages import only packages of lower layers', async () => {
     ['cli', 'webapp-handler'],
     ['service-settings', 'membership'],
     ['images', 'docker'],
+    ['drivers', 'deploy'],
+    ['app-file', 'drivers'],
+    ['cli', 'app-file'],
     ['cli', 'backend'],
     ['cli', 'handler'],
   ];
   expect(await rejected([...right, ...wrong])).toEqual(wrong);
+});
+
+test('deploy imports no module that performs I/O', async () => {
+  const wrong = ['node:fs', 'node:fs/promises', 'node:child_process', 'node:http', 'node:net', 'docker'].map(
+    (to): [string, string] => ['deploy', to],
+  );
+  expect(await rejected([['deploy', 'node:path'], ['drivers', 'node:fs'], ...wrong])).toEqual(wrong);
 });

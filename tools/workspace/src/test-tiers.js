@@ -11,7 +11,6 @@ export const CORE = testFiles({
     'add',
     'cli',
     'data',
-    'engine-contract',
     'https',
     'one-off',
     'render',
@@ -22,6 +21,7 @@ export const CORE = testFiles({
   ],
   'tools/distribution': ['app-file', 'compose-deploy', 'getting-started', 'ssh', 'swarm-deploy'],
   'tools/e2e': ['drain', 'membership-changes'],
+  'tools/simulator': ['engine-contract'],
 });
 
 /** These take minutes. They start first, so that no worker is left to finish one alone. */

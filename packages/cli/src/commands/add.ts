@@ -1,17 +1,24 @@
-import type { Cluster } from '../cluster/cluster.ts';
-import { requireBalancer, requireCluster } from '../cluster/lookup.ts';
-import { readBalancers, readStatuses } from '../cluster/node-status.ts';
-import { findApp, nodeNameOf, requireOwnNetwork } from '../deploy/desired/app.ts';
-import { sidecarSpec } from '../deploy/desired/sidecar.ts';
-import { appSidecars } from '../deploy/execute/networks.ts';
-import { notReady } from '../deploy/readiness/not-ready.ts';
-import { requireNodeImage } from '../images/require-image.ts';
-import { withEqualImage } from '../images/retention/equal-images.ts';
-import { type DesiredContainer, type FoundContainer, isLive } from '../model/container.ts';
-import { differences } from '../model/differences.ts';
-import { CliError } from '../model/errors.ts';
-import { clusterContainers, clusterNames } from '../model/labels.ts';
-import { DEFAULT_SERVICE } from '../model/service-variables.ts';
+import {
+  appSidecars,
+  CliError,
+  type Cluster,
+  clusterContainers,
+  clusterNames,
+  DEFAULT_SERVICE,
+  type DesiredContainer,
+  differences,
+  type FoundContainer,
+  isLive,
+  notReady,
+  readBalancers,
+  readStatuses,
+  requireBalancer,
+  requireCluster,
+  withEqualImage,
+} from '@rollcall/deploy';
+import { requireNodeImage } from '@rollcall/drivers';
+import { findApp, nodeNameOf, requireOwnNetwork } from '../desired/app.ts';
+import { sidecarSpec } from '../desired/sidecar.ts';
 import { resultText } from '../output/result-text.ts';
 import { createPaint } from '../output/text.ts';
 import { change } from './change.ts';

@@ -1,8 +1,8 @@
 import { PassThrough, Writable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
+import type { ExecOptions } from '@rollcall/deploy';
 import type { OutputStream } from '@rollcall/docker';
 import { expect, it } from 'vitest';
-import type { ExecOptions } from '../engine/processes.ts';
 import type { Host } from '../host.ts';
 import { runAttached } from './attach.ts';
 

@@ -2,9 +2,8 @@
 import { spawnSync } from 'node:child_process';
 import { Writable } from 'node:stream';
 import { ReadStream, WriteStream } from 'node:tty';
-import type { AttachedProcess, ExecOptions } from '../engine/processes.ts';
+import { type AttachedProcess, CliError, CommandExit, type ExecOptions } from '@rollcall/deploy';
 import type { Host } from '../host.ts';
-import { CliError, CommandExit } from '../model/errors.ts';
 import { type Output, outputError } from '../output/stream.ts';
 import { containerOptions } from './options/container-options.ts';
 import { flag, type Option, pairs, type ValuesOf } from './options/options.ts';

@@ -1,11 +1,9 @@
+import { Project } from '@rollcall/app-file';
+import { containerLabels, type Engine, type Spec } from '@rollcall/deploy';
+import { engineContainer } from '@rollcall/deploy/testing';
+import { VERSION } from '@rollcall/drivers';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { Project } from '../deploy/app/file/project.ts';
-import * as executor from '../deploy/execute/execute.ts';
-import type { Engine } from '../engine/engine.ts';
-import type { Spec } from '../model/container.ts';
-import { containerLabels } from '../model/labels.ts';
-import { engineContainer } from '../model/test-containers.ts';
-import { VERSION } from '../model/version.ts';
+import * as executor from '../../../deploy/src/execute/execute.ts';
 import { runUnlocked } from './test-host.ts';
 
 beforeEach(() => {

@@ -1,13 +1,18 @@
 /** Every command that changes a cluster does so through this file. */
 
-import type { Cluster } from '../cluster/cluster.ts';
-import { createContext, type RolloutOptions } from '../deploy/context.ts';
-import type { Driver, DriverContext } from '../deploy/driver.ts';
-import { execute } from '../deploy/execute/execute.ts';
-import { type CheckedPlan, checkedPlan } from '../deploy/plan/checked-plan.ts';
-import type { DesiredApp } from '../deploy/plan/desired.ts';
-import type { Risk } from '../deploy/risks/risk.ts';
-import { storageWarnings } from '../deploy/volumes/stateful.ts';
+import {
+  type CheckedPlan,
+  type Cluster,
+  checkedPlan,
+  createContext,
+  type DesiredApp,
+  type Driver,
+  type DriverContext,
+  execute,
+  type Risk,
+  type RolloutOptions,
+  storageWarnings,
+} from '@rollcall/deploy';
 import { planText, risksText } from '../output/plan-text.ts';
 import { createPaint } from '../output/text.ts';
 import { confirm } from './confirm.ts';

@@ -1,7 +1,6 @@
 import { PassThrough } from 'node:stream';
+import type { Engine, Risk } from '@rollcall/deploy';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import type { Risk } from '../deploy/risks/risk.ts';
-import type { Engine } from '../engine/engine.ts';
 import { TerminalProgress } from '../output/terminal-progress.ts';
 import { confirm, type Guard } from './confirm.ts';
 

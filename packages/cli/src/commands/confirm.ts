@@ -3,15 +3,15 @@
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
-import type { Cluster } from '../cluster/cluster.ts';
-import { Checkout } from '../deploy/app/checkout.ts';
-import type { ClusterLocation } from '../deploy/app/locate.ts';
-import type { CheckedPlan } from '../deploy/plan/checked-plan.ts';
-import type { History } from '../deploy/releases/history.ts';
-import type { Risk } from '../deploy/risks/risk.ts';
-import { readOwnership, takeoverRisk } from '../deploy/risks/source.ts';
-import { CliError } from '../model/errors.ts';
-import { Interruption } from '../model/interruption.ts';
+import { Checkout, type ClusterLocation, readOwnership, takeoverRisk } from '@rollcall/app-file';
+import {
+  type CheckedPlan,
+  CliError,
+  type Cluster,
+  type History,
+  Interruption,
+  type Risk,
+} from '@rollcall/deploy';
 import { risksText } from '../output/plan-text.ts';
 import { createPaint } from '../output/text.ts';
 import type { CommandHost } from './parser/command.ts';

@@ -1,11 +1,9 @@
+import { Project } from '@rollcall/app-file';
+import { type ContainerLife, containerLabels, type Engine, type Spec } from '@rollcall/deploy';
+import { engineContainer, plainContainer } from '@rollcall/deploy/testing';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { Project } from '../deploy/app/file/project.ts';
-import * as executor from '../deploy/execute/execute.ts';
-import type { ContainerLife, Engine } from '../engine/engine.ts';
-import * as polling from '../engine/poll-program.ts';
-import type { Spec } from '../model/container.ts';
-import { containerLabels } from '../model/labels.ts';
-import { engineContainer, plainContainer } from '../model/test-containers.ts';
+import * as polling from '../../../deploy/src/engine/poll-program.ts';
+import * as executor from '../../../deploy/src/execute/execute.ts';
 import { runUnlocked } from './test-host.ts';
 
 beforeEach(() => void vi.spyOn(Project, 'find').mockResolvedValue(undefined));

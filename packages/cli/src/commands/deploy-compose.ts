@@ -1,17 +1,25 @@
 /** `rollcall deploy --compose`. */
 
-import { readerWithUnmanagedNodes } from '../cluster/unmanaged.ts';
-import { parseProject } from '../deploy/compose/definition.ts';
-import { planComposed, untilReported } from '../deploy/compose/deploy.ts';
-import { driftWarnings, requireStableNetworks } from '../deploy/compose/drift.ts';
-import { requireLocalImages } from '../deploy/compose/local-images.ts';
-import { Compose } from '../deploy/compose/program.ts';
-import { chooseServices, withSharedBalancers } from '../deploy/compose/services.ts';
-import { createContext } from '../deploy/context.ts';
-import { DockerDriver } from '../deploy/single-host.ts';
-import { keptVolumesText, unusedVolumes } from '../deploy/volumes/unused.ts';
-import { warnIfUpgradeDue } from '../images/running-builds.ts';
-import { counted } from '../model/counted.ts';
+import {
+  counted,
+  createContext,
+  keptVolumesText,
+  readerWithUnmanagedNodes,
+  unusedVolumes,
+} from '@rollcall/deploy';
+import {
+  Compose,
+  chooseServices,
+  DockerDriver,
+  driftWarnings,
+  parseProject,
+  planComposed,
+  requireLocalImages,
+  requireStableNetworks,
+  untilReported,
+  warnIfUpgradeDue,
+  withSharedBalancers,
+} from '@rollcall/drivers';
 import { change } from './change.ts';
 import type { FileDeployOptions } from './deploy-file.ts';
 import type { CommandHost } from './parser/command.ts';

@@ -1,18 +1,22 @@
 /** `rollcall deploy` without an image. */
 
 import { relative } from 'node:path';
-import { clientAddressWarnings } from '../cluster/client-addresses.ts';
-import { withUsableBind } from '../deploy/app/balancers.ts';
-import { Checkout } from '../deploy/app/checkout.ts';
-import { desiredApp } from '../deploy/app/desired.ts';
-import type { Project } from '../deploy/app/file/project.ts';
-import { type PreparedImage, type PreparedImages, prepareImages } from '../deploy/app/images.ts';
-import { readProvenance } from '../deploy/app/provenance.ts';
-import { readApp, readFileContents, rejectLocalMounts } from '../deploy/app/read-app.ts';
-import { History } from '../deploy/releases/history.ts';
-import { deployRisks } from '../deploy/risks/deploy.ts';
-import type { Engine } from '../engine/engine.ts';
-import { upgradeWarnings, warnIfUpgradeDue } from '../images/running-builds.ts';
+import {
+  Checkout,
+  deployRisks,
+  desiredApp,
+  type PreparedImage,
+  type PreparedImages,
+  type Project,
+  prepareImages,
+  readApp,
+  readFileContents,
+  readProvenance,
+  rejectLocalMounts,
+  withUsableBind,
+} from '@rollcall/app-file';
+import { clientAddressWarnings, type Engine, History } from '@rollcall/deploy';
+import { upgradeWarnings, warnIfUpgradeDue } from '@rollcall/drivers';
 import { appResultText } from '../output/result-text.ts';
 import { createPaint } from '../output/text.ts';
 import { type ChangeOptions, change, type Intent } from './change.ts';

@@ -1,20 +1,24 @@
-import { findTemplate, requireBalancer, requireCluster } from '../cluster/lookup.ts';
-import { Project } from '../deploy/app/file/project.ts';
-import { locateCluster } from '../deploy/app/locate.ts';
-import { deployer } from '../deploy/app/provenance.ts';
-import type { Workload } from '../deploy/plan/workload.ts';
-import { History } from '../deploy/releases/history.ts';
-import { asRelease } from '../deploy/releases/transaction.ts';
-import { nodeRisks } from '../deploy/risks/services.ts';
-import type { Engine } from '../engine/engine.ts';
-import { warnIfUpgradeDue } from '../images/running-builds.ts';
-import { nodeImage } from '../images/wrap/node-image.ts';
-import { type FoundContainer, isLive } from '../model/container.ts';
-import { counted } from '../model/counted.ts';
-import { CliError } from '../model/errors.ts';
-import { msg, suggest } from '../model/message.ts';
-import { groupBySlot, serviceNodes } from '../model/nodes.ts';
-import { DEFAULT_SERVICE } from '../model/service-variables.ts';
+import { deployer, locateCluster, Project } from '@rollcall/app-file';
+import {
+  asRelease,
+  CliError,
+  counted,
+  DEFAULT_SERVICE,
+  type Engine,
+  type FoundContainer,
+  findTemplate,
+  groupBySlot,
+  History,
+  isLive,
+  msg,
+  nodeRisks,
+  requireBalancer,
+  requireCluster,
+  serviceNodes,
+  suggest,
+  type Workload,
+} from '@rollcall/deploy';
+import { nodeImage, warnIfUpgradeDue } from '@rollcall/drivers';
 import { change } from './change.ts';
 import { guardAt } from './confirm.ts';
 import { deployComposed } from './deploy-compose.ts';

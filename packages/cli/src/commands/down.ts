@@ -1,21 +1,27 @@
-import { allContainers, type Cluster } from '../cluster/cluster.ts';
-import { rejectComposeCluster } from '../cluster/compose-guard.ts';
-import { otherClusters } from '../cluster/lookup.ts';
-import { readOverview } from '../cluster/overview/read-overview.ts';
-import { pendingRelease } from '../cluster/pending.ts';
-import { locateCluster } from '../deploy/app/locate.ts';
-import type { Teardown } from '../deploy/plan/teardown.ts';
-import type { ServiceKey } from '../deploy/plan/workload.ts';
-import { History } from '../deploy/releases/history.ts';
-import { downRisks } from '../deploy/risks/down.ts';
-import { type KeptVolume, keptVolumesText } from '../deploy/volumes/unused.ts';
-import { certificatesVolume } from '../engine/create-options.ts';
-import type { Engine, EngineNetwork } from '../engine/engine.ts';
-import { didYouMean } from '../model/closest.ts';
-import { isLive } from '../model/container.ts';
-import { CLUSTER_LABEL, plainContainers } from '../model/labels.ts';
-import { ipv6NetworkName } from '../model/networks.ts';
-import { pinsOf } from '../model/pins.ts';
+import { locateCluster } from '@rollcall/app-file';
+import {
+  allContainers,
+  CLUSTER_LABEL,
+  type Cluster,
+  didYouMean,
+  downRisks,
+  type Engine,
+  type EngineNetwork,
+  History,
+  ipv6NetworkName,
+  isLive,
+  type KeptVolume,
+  keptVolumesText,
+  otherClusters,
+  pendingRelease,
+  pinsOf,
+  plainContainers,
+  readOverview,
+  rejectComposeCluster,
+  type ServiceKey,
+  type Teardown,
+} from '@rollcall/deploy';
+import { certificatesVolume } from '@rollcall/drivers';
 import { change } from './change.ts';
 import { guardAt } from './confirm.ts';
 import { openClusterAt } from './open-cluster.ts';

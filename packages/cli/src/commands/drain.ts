@@ -1,11 +1,17 @@
-import { allContainers } from '../cluster/cluster.ts';
-import { findNode } from '../cluster/lookup.ts';
-import { startCommand } from '../cluster/overview/problem.ts';
-import { requireAnyNodes } from '../cluster/unmanaged.ts';
-import type { DrainResult } from '../deploy/drain.ts';
-import { displayName, type FoundContainer, isLive } from '../model/container.ts';
-import { CliError } from '../model/errors.ts';
-import { msg, suggest, type Text } from '../model/message.ts';
+import {
+  allContainers,
+  CliError,
+  type DrainResult,
+  displayName,
+  type FoundContainer,
+  findNode,
+  isLive,
+  msg,
+  requireAnyNodes,
+  startCommand,
+  suggest,
+  type Text,
+} from '@rollcall/deploy';
 import { drainText } from '../output/drain-text.ts';
 import { type ChangeOptions, change } from './change.ts';
 import { openCluster } from './open-cluster.ts';

@@ -1,5 +1,4 @@
-import { findRunningTarget } from '../cluster/targets.ts';
-import { requireAnyNodes } from '../cluster/unmanaged.ts';
+import { findRunningTarget, requireAnyNodes } from '@rollcall/deploy';
 import { attachOptions, runAttached } from './attach.ts';
 import { openCluster } from './open-cluster.ts';
 import { clusterOptions, target } from './options/common-options.ts';

@@ -2,12 +2,11 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
+import type { Engine } from '@rollcall/deploy';
 import { archiveOf } from '@rollcall/docker';
+import { VERSION, writeArchive } from '@rollcall/drivers';
 import { expect, it, onTestFinished } from 'vitest';
 import { rollcall } from '../cli.ts';
-import type { Engine } from '../engine/engine.ts';
-import { writeArchive } from '../images/archive.ts';
-import { VERSION } from '../model/version.ts';
 
 const IMAGES = ['haproxy', 'webapp', 'sidecar', 'runtime'].map((name) => `rollcall/${name}`);
 

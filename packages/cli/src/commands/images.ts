@@ -1,12 +1,15 @@
-import { readArchivedImages, writeArchive } from '../images/archive.ts';
-import { foreignArchitecture, loadArchive } from '../images/load.ts';
-import { obtainImage } from '../images/obtain.ts';
-import { dependentContainers, ownNames } from '../images/removable.ts';
-import { wantedBuild } from '../images/wanted-build.ts';
-import { buildText, isCurrent } from '../model/build.ts';
-import { CliError } from '../model/errors.ts';
-import { msg, suggest } from '../model/message.ts';
-import { VERSION } from '../model/version.ts';
+import { buildText, CliError, isCurrent, msg, suggest } from '@rollcall/deploy';
+import {
+  dependentContainers,
+  foreignArchitecture,
+  loadArchive,
+  obtainImage,
+  ownNames,
+  readArchivedImages,
+  VERSION,
+  wantedBuild,
+  writeArchive,
+} from '@rollcall/drivers';
 import { filePath } from './options/common-options.ts';
 import { required, single } from './options/options.ts';
 import { type CommandHost, defineCommand } from './parser/command.ts';

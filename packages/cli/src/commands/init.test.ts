@@ -3,8 +3,8 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { readData } from '../../../app-file/src/init/yaml-text.ts';
 import { rollcall } from '../cli.ts';
-import { readData } from '../deploy/init/yaml-text.ts';
 import { recordingHost } from './test-host.ts';
 
 let directory: string;

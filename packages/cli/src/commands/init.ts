@@ -1,11 +1,7 @@
 import { relative } from 'node:path';
+import { engineHost, initAppFile, remainingProblems } from '@rollcall/app-file';
+import { CliError, msg, NO_PORT, suggest } from '@rollcall/deploy';
 import * as v from 'valibot';
-import { engineHost } from '../deploy/app/file/extension.ts';
-import { initAppFile } from '../deploy/init/init.ts';
-import { remainingProblems } from '../deploy/init/remaining-problems.ts';
-import { CliError } from '../model/errors.ts';
-import { msg, suggest } from '../model/message.ts';
-import { NO_PORT } from '../model/service-variables.ts';
 import { createPaint, list } from '../output/text.ts';
 import { clusterOptions, routes, target } from './options/common-options.ts';
 import { onOrOff, single } from './options/options.ts';

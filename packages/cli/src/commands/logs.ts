@@ -1,13 +1,25 @@
-import { appLinesSoFar, newAppLines, nodesWithApp } from '../cluster/app-lines.ts';
-import { allContainers, type Cluster } from '../cluster/cluster.ts';
-import { byTime, timedLine } from '../cluster/kept-logs.ts';
-import { earlierLogs, type LogQuery, type NamedLine, parseSince, tailOf } from '../cluster/log-query.ts';
-import { findNode, nodeNamed } from '../cluster/lookup.ts';
-import { requireAnyNodes } from '../cluster/unmanaged.ts';
+import {
+  allContainers,
+  appLinesSoFar,
+  byTime,
+  CliError,
+  type Cluster,
+  displayName,
+  earlierLogs,
+  type FoundContainer,
+  findNode,
+  type LogQuery,
+  leavingContainers,
+  type NamedLine,
+  newAppLines,
+  nodeNamed,
+  nodesWithApp,
+  parseSince,
+  requireAnyNodes,
+  tailOf,
+  timedLine,
+} from '@rollcall/deploy';
 import type { Host } from '../host.ts';
-import { displayName, type FoundContainer } from '../model/container.ts';
-import { CliError } from '../model/errors.ts';
-import { leavingContainers } from '../model/labels.ts';
 import type { Output } from '../output/stream.ts';
 import { type Color, createPaint } from '../output/text.ts';
 import { openCluster } from './open-cluster.ts';

@@ -1,8 +1,8 @@
+import { Project } from '@rollcall/app-file';
+import { containerLabels } from '@rollcall/deploy';
+import { engineContainer } from '@rollcall/deploy/testing';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { Project } from '../deploy/app/file/project.ts';
-import * as polling from '../engine/poll-program.ts';
-import { containerLabels } from '../model/labels.ts';
-import { engineContainer } from '../model/test-containers.ts';
+import * as polling from '../../../deploy/src/engine/poll-program.ts';
 import { runUnlocked } from './test-host.ts';
 
 beforeEach(() => {

@@ -1,7 +1,11 @@
-import { requireBalancer, requireCluster } from '../cluster/lookup.ts';
-import { balancerViews, readBalancers } from '../cluster/node-status.ts';
-import { serviceLines } from '../cluster/overview/services.ts';
-import { CliError } from '../model/errors.ts';
+import {
+  balancerViews,
+  CliError,
+  readBalancers,
+  requireBalancer,
+  requireCluster,
+  serviceLines,
+} from '@rollcall/deploy';
 import { change } from './change.ts';
 import { openCluster } from './open-cluster.ts';
 import { clusterOptions, dryRun, serviceName } from './options/common-options.ts';

@@ -1,8 +1,7 @@
+import { CliError, msg, suggest } from '@rollcall/deploy';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { report } from '../cli.ts';
-import { CliError } from '../model/errors.ts';
-import { msg, suggest } from '../model/message.ts';
 import { TerminalProgress } from '../output/terminal-progress.ts';
 import { COMMAND } from '../output/text.ts';
 import { Suggestions } from './parser/suggestions.ts';

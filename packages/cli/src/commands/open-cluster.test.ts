@@ -1,10 +1,10 @@
+import { Project } from '@rollcall/app-file';
+import { engineContainer } from '@rollcall/deploy/testing';
 import type { Docker } from '@rollcall/docker';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { DockerEngine } from '../../../drivers/src/docker/docker-engine.ts';
+import { SwarmApi } from '../../../drivers/src/swarm/engine/api.ts';
 import { rollcall } from '../cli.ts';
-import { Project } from '../deploy/app/file/project.ts';
-import { DockerEngine } from '../engine/docker-engine.ts';
-import { SwarmApi } from '../engine/swarm/api.ts';
-import { engineContainer } from '../model/test-containers.ts';
 import { connectToDriver } from './open-cluster.ts';
 import type { CommandHost } from './parser/command.ts';
 import { recordingHost } from './test-host.ts';

@@ -1,10 +1,7 @@
-import { type ClusterLocation, locateCluster } from '../deploy/app/locate.ts';
-import type { Driver } from '../deploy/driver.ts';
-import { type DriverKeys, openDriver } from '../deploy/open-driver.ts';
-import type { Engine } from '../engine/engine.ts';
+import { type ClusterLocation, locateCluster } from '@rollcall/app-file';
+import { CliError, type Driver, type Engine, msg, suggest } from '@rollcall/deploy';
+import { connectTo, type DriverKeys, openDriver } from '@rollcall/drivers';
 import type { Host } from '../host.ts';
-import { CliError } from '../model/errors.ts';
-import { msg, suggest } from '../model/message.ts';
 import type { clusterOptions } from './options/common-options.ts';
 import type { ValuesOf } from './options/options.ts';
 import type { CommandHost } from './parser/command.ts';
@@ -48,7 +45,5 @@ export async function connectToCluster(
   host: Host,
 ): Promise<Engine> {
   if (address === undefined) return await host.connect();
-  // The Docker client is slow to load, so it is imported on demand.
-  const { connectTo } = await import('../engine/connect.ts');
   return await connectTo(address);
 }

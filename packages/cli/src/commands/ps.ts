@@ -1,7 +1,5 @@
-import { clientAddressWarnings } from '../cluster/client-addresses.ts';
-import { absentClusterAdvice } from '../cluster/lookup.ts';
-import { upgradeWarnings } from '../images/running-builds.ts';
-import { joinText } from '../model/message.ts';
+import { absentClusterAdvice, clientAddressWarnings, joinText } from '@rollcall/deploy';
+import { upgradeWarnings } from '@rollcall/drivers';
 import { overviewText } from '../output/overview-text.ts';
 import { createPaint } from '../output/text.ts';
 import { openCluster } from './open-cluster.ts';

@@ -1,13 +1,17 @@
+import { Project } from '@rollcall/app-file';
+import {
+  type ContainerHealth,
+  type ContainerLife,
+  type ContainerState,
+  containerLabels,
+  type Engine,
+  systemClock,
+} from '@rollcall/deploy';
+import { engineContainer, foundContainer } from '@rollcall/deploy/testing';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import * as polling from '../../../deploy/src/engine/poll-program.ts';
+import { HealthWatch } from '../../../deploy/src/readiness/health-watch.ts';
 import { report } from '../cli.ts';
-import { Project } from '../deploy/app/file/project.ts';
-import { HealthWatch } from '../deploy/readiness/health-watch.ts';
-import type { ContainerHealth, ContainerLife, Engine } from '../engine/engine.ts';
-import * as polling from '../engine/poll-program.ts';
-import { systemClock } from '../model/async.ts';
-import type { ContainerState } from '../model/container.ts';
-import { containerLabels } from '../model/labels.ts';
-import { engineContainer, foundContainer } from '../model/test-containers.ts';
 import { recordingHost, runUnlocked } from './test-host.ts';
 
 beforeEach(() => void vi.spyOn(Project, 'find').mockResolvedValue(undefined));

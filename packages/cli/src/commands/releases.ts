@@ -1,8 +1,12 @@
-import { requireCluster } from '../cluster/lookup.ts';
-import { serviceContainers } from '../deploy/plan/workload.ts';
-import { History, KEPT_RELEASES } from '../deploy/releases/history.ts';
-import { runsRelease } from '../deploy/releases/release.ts';
-import { msg, suggest } from '../model/message.ts';
+import {
+  History,
+  KEPT_RELEASES,
+  msg,
+  requireCluster,
+  runsRelease,
+  serviceContainers,
+  suggest,
+} from '@rollcall/deploy';
 import { releaseLine, releasesText } from '../output/releases-text.ts';
 import { createPaint } from '../output/text.ts';
 import { openCluster } from './open-cluster.ts';

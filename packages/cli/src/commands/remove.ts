@@ -1,6 +1,4 @@
-import { findNode, requireCluster } from '../cluster/lookup.ts';
-import { CliError } from '../model/errors.ts';
-import { msg, suggest } from '../model/message.ts';
+import { CliError, findNode, msg, requireCluster, suggest } from '@rollcall/deploy';
 import { change } from './change.ts';
 import { openCluster } from './open-cluster.ts';
 import { clusterOptions, dryRun, node } from './options/common-options.ts';

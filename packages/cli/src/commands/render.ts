@@ -1,9 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
+import { CliError, DEFAULT_SERVICE, serviceVariable } from '@rollcall/deploy';
 import type { ConfigurationValues, TemplateSource } from '@rollcall/haproxy-handler';
 import { isNodeName, type Route, tcpPortOf } from '@rollcall/membership';
-import { CliError } from '../model/errors.ts';
-import { DEFAULT_SERVICE, serviceVariable } from '../model/service-variables.ts';
 import { filePath, port } from './options/common-options.ts';
 import { flag, pairs } from './options/options.ts';
 import { defineCommand } from './parser/command.ts';

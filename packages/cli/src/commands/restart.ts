@@ -1,6 +1,5 @@
-import { requireBalancer, requireCluster } from '../cluster/lookup.ts';
-import { selectTargets } from '../deploy/desired/restart-targets.ts';
-import { isScalable } from '../model/container.ts';
+import { isScalable, requireBalancer, requireCluster } from '@rollcall/deploy';
+import { selectTargets } from '../desired/restart-targets.ts';
 import { change } from './change.ts';
 import { openCluster } from './open-cluster.ts';
 import { clusterOptions, dryRun, rolloutOptions, target } from './options/common-options.ts';

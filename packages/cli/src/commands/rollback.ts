@@ -1,14 +1,17 @@
-import type { Cluster } from '../cluster/cluster.ts';
-import { requireBalancer, requireCluster } from '../cluster/lookup.ts';
-import { locateCluster } from '../deploy/app/locate.ts';
-import { History } from '../deploy/releases/history.ts';
-import type { Release } from '../deploy/releases/release.ts';
-import { defaultRelease } from '../deploy/releases/restore.ts';
-import { rollbackTo } from '../deploy/releases/transaction.ts';
-import { rollbackRisks } from '../deploy/risks/deploy.ts';
-import { warnIfUpgradeDue } from '../images/running-builds.ts';
-import { CliError } from '../model/errors.ts';
-import { msg, suggest } from '../model/message.ts';
+import { locateCluster, rollbackRisks } from '@rollcall/app-file';
+import {
+  CliError,
+  type Cluster,
+  defaultRelease,
+  History,
+  msg,
+  type Release,
+  requireBalancer,
+  requireCluster,
+  rollbackTo,
+  suggest,
+} from '@rollcall/deploy';
+import { warnIfUpgradeDue } from '@rollcall/drivers';
 import { change } from './change.ts';
 import { guardAt } from './confirm.ts';
 import { openClusterAt } from './open-cluster.ts';

@@ -1,5 +1,4 @@
-import { requireCluster } from '../cluster/lookup.ts';
-import { findRunTemplate } from '../cluster/targets.ts';
+import { findRunTemplate, requireCluster } from '@rollcall/deploy';
 import { attachOptions, runAttached } from './attach.ts';
 import { openCluster } from './open-cluster.ts';
 import { clusterOptions, target } from './options/common-options.ts';

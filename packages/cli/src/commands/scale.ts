@@ -1,12 +1,18 @@
-import { findTemplate, requireBalancer, requireCluster } from '../cluster/lookup.ts';
-import { locateCluster } from '../deploy/app/locate.ts';
-import type { Workload } from '../deploy/plan/workload.ts';
-import { History } from '../deploy/releases/history.ts';
-import { nodeRisks } from '../deploy/risks/services.ts';
-import { counted } from '../model/counted.ts';
-import { MAX_NODES } from '../model/defaults.ts';
-import { msg, suggest, type Text } from '../model/message.ts';
-import { DEFAULT_SERVICE } from '../model/service-variables.ts';
+import { locateCluster } from '@rollcall/app-file';
+import {
+  counted,
+  DEFAULT_SERVICE,
+  findTemplate,
+  History,
+  MAX_NODES,
+  msg,
+  nodeRisks,
+  requireBalancer,
+  requireCluster,
+  suggest,
+  type Text,
+  type Workload,
+} from '@rollcall/deploy';
 import { change } from './change.ts';
 import { guardAt } from './confirm.ts';
 import { openClusterAt } from './open-cluster.ts';

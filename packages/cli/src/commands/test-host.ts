@@ -1,7 +1,6 @@
+import { CliError, type Engine } from '@rollcall/deploy';
 import { report } from '../cli.ts';
-import type { Engine } from '../engine/engine.ts';
 import type { Host } from '../host.ts';
-import { CliError } from '../model/errors.ts';
 import { parseCommandLine } from './parser/parse.ts';
 import { runCommand } from './parser/run.ts';
 import { Suggestions } from './parser/suggestions.ts';

@@ -1,26 +1,26 @@
-import { clientAddressWarnings } from '../cluster/client-addresses.ts';
-import { rejectComposeCluster } from '../cluster/compose-guard.ts';
-import { givenSecrets } from '../cluster/secrets.ts';
-import { locateCluster } from '../deploy/app/locate.ts';
-import { deployer } from '../deploy/app/provenance.ts';
-import { desiredBalancers } from '../deploy/desired/balancers.ts';
-import { givenVariables } from '../deploy/desired/env-file.ts';
-import { requireFreeRoute } from '../deploy/desired/free-route.ts';
-import { affectedServices, DEFAULT_NODES, desiredNodes } from '../deploy/desired/nodes.ts';
-import { withSettings } from '../deploy/desired/service-settings.ts';
-import type { Workload } from '../deploy/plan/workload.ts';
-import { History } from '../deploy/releases/history.ts';
-import { asRelease } from '../deploy/releases/transaction.ts';
-import { nodeRisks } from '../deploy/risks/services.ts';
-import { isDatabase, readStorage } from '../deploy/volumes/stateful.ts';
-import { nodeImage } from '../images/wrap/node-image.ts';
-import { counted } from '../model/counted.ts';
-import { MAX_NODES } from '../model/defaults.ts';
-import { CliError } from '../model/errors.ts';
-import { serviceFlag } from '../model/flags.ts';
-import { msg, suggest } from '../model/message.ts';
-import { serviceNodes } from '../model/nodes.ts';
-import { DEFAULT_SERVICE } from '../model/service-variables.ts';
+import { deployer, desiredBalancers, locateCluster, withSettings } from '@rollcall/app-file';
+import {
+  asRelease,
+  CliError,
+  clientAddressWarnings,
+  counted,
+  DEFAULT_SERVICE,
+  History,
+  isDatabase,
+  MAX_NODES,
+  msg,
+  nodeRisks,
+  readStorage,
+  rejectComposeCluster,
+  serviceFlag,
+  serviceNodes,
+  suggest,
+  type Workload,
+} from '@rollcall/deploy';
+import { nodeImage } from '@rollcall/drivers';
+import { givenSecrets, givenVariables } from '../desired/env-file.ts';
+import { requireFreeRoute } from '../desired/free-route.ts';
+import { affectedServices, DEFAULT_NODES, desiredNodes } from '../desired/nodes.ts';
 import { resultText } from '../output/result-text.ts';
 import { createPaint } from '../output/text.ts';
 import { change } from './change.ts';

@@ -1,11 +1,6 @@
-import { requireCluster } from '../cluster/lookup.ts';
-import { withUnmanagedNodes } from '../cluster/unmanaged.ts';
-import { upgradedCluster } from '../deploy/desired/upgraded.ts';
-import { notUpgraded } from '../images/not-upgraded.ts';
-import { type OtherBuild, otherBuilds, otherBuildsText } from '../images/running-builds.ts';
-import { CliError } from '../model/errors.ts';
-import { msg } from '../model/message.ts';
-import { VERSION } from '../model/version.ts';
+import { CliError, msg, requireCluster, withUnmanagedNodes } from '@rollcall/deploy';
+import { notUpgraded, type OtherBuild, otherBuilds, otherBuildsText, VERSION } from '@rollcall/drivers';
+import { upgradedCluster } from '../desired/upgraded.ts';
 import { resultText } from '../output/result-text.ts';
 import { createPaint, list } from '../output/text.ts';
 import { change } from './change.ts';

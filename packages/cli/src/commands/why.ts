@@ -1,26 +1,38 @@
-import { isNodeName } from '@rollcall/membership';
-import { readBalancerState } from '../cluster/balancer-state.ts';
-import { allContainers, type Cluster } from '../cluster/cluster.ts';
-import { exitsText, readAllExits } from '../cluster/exits.ts';
-import { buildHistory, type HistoryEvent } from '../cluster/history.ts';
-import { findNode, nodeNamed, requireCluster } from '../cluster/lookup.ts';
 import {
+  allContainers,
   balancerView,
   balancerViews,
+  buildHistory,
+  CliError,
+  type Cluster,
+  describeProblem,
+  displayName,
+  exitsText,
+  type FoundContainer,
+  findNode,
+  type HistoryEvent,
+  isLive,
+  joinText,
+  liveBalancers,
+  msg,
+  nodeNamed,
+  notReady,
+  outOfMemoryNotes,
+  readAllExits,
+  readBalancerState,
   readBalancers,
   readStatus,
   readStatuses,
+  requireAnyNodes,
+  requireCluster,
+  type ServiceLine,
   type Statuses,
+  serviceLines,
+  suggest,
+  type Text,
   workerState,
-} from '../cluster/node-status.ts';
-import { outOfMemoryNotes } from '../cluster/out-of-memory.ts';
-import { describeProblem } from '../cluster/overview/problem.ts';
-import { type ServiceLine, serviceLines } from '../cluster/overview/services.ts';
-import { requireAnyNodes } from '../cluster/unmanaged.ts';
-import { notReady } from '../deploy/readiness/not-ready.ts';
-import { displayName, type FoundContainer, isLive, liveBalancers } from '../model/container.ts';
-import { CliError } from '../model/errors.ts';
-import { joinText, msg, suggest, type Text } from '../model/message.ts';
+} from '@rollcall/deploy';
+import { isNodeName } from '@rollcall/membership';
 import { isAddress, reportOn, reportText, urlOf } from '../output/address-text.ts';
 import { routesText } from '../output/overview-text.ts';
 import { table } from '../output/text.ts';

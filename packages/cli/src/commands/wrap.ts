@@ -1,6 +1,5 @@
-import type { AppPort } from '../engine/wrap-recipe.ts';
-import { wrap as wrapImage } from '../images/wrap/node-image.ts';
-import { commandLine } from '../model/message.ts';
+import { commandLine } from '@rollcall/deploy';
+import { type AppPort, wrap as wrapImage } from '@rollcall/drivers';
 import { image } from './options/common-options.ts';
 import { required, single } from './options/options.ts';
 import { defineCommand } from './parser/command.ts';

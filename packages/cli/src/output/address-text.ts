@@ -1,9 +1,8 @@
 /** `why ADDRESS`: where a request goes, and what happened to the last ones. */
+
+import { type BalancerState, type BalancerView, counted } from '@rollcall/deploy';
 import { INTERNAL_ROUTE } from '@rollcall/membership';
 import { explainRequest, formatStep } from '@rollcall/service-settings';
-import type { BalancerState } from '../cluster/balancer-state.ts';
-import type { BalancerView } from '../cluster/node-status.ts';
-import { counted } from '../model/counted.ts';
 import { table } from './text.ts';
 
 /** Whether a text means an address rather than a node, whose name may have dots, too. */

@@ -1,5 +1,5 @@
+import type { HostLine } from '@rollcall/deploy';
 import { expect, it } from 'vitest';
-import type { HostLine } from '../cluster/overview/hosts.ts';
 import { certificatesTable, trustNote } from './certificates.ts';
 
 const now = new Date('2026-03-01T12:00:00Z');

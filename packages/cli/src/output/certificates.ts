@@ -1,11 +1,16 @@
 /** The hosts' certificates, as `ps` and `up` show them. */
 
+import {
+  abbreviate,
+  commandLine,
+  counted,
+  type HostLine,
+  joinText,
+  msg,
+  type Overview,
+  type Text,
+} from '@rollcall/deploy';
 import type { HostStatus } from '@rollcall/haproxy-handler';
-import type { HostLine } from '../cluster/overview/hosts.ts';
-import type { Overview } from '../cluster/overview/overview.ts';
-import { abbreviate } from '../model/abbreviate.ts';
-import { counted } from '../model/counted.ts';
-import { commandLine, joinText, msg, type Text } from '../model/message.ts';
 import { list, omittedRows, type Paint, ROWS_MAX, table } from './text.ts';
 
 const DAY_MS = 86_400_000;

@@ -1,4 +1,4 @@
-import type { DrainResult } from '../deploy/drain.ts';
+import type { DrainResult } from '@rollcall/deploy';
 
 export function drainText(node: string, result: DrainResult): string {
   if (result.kind === 'worker') {

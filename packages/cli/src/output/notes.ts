@@ -1,10 +1,15 @@
 /** Notes about a running cluster. Each function returns an empty text when there is nothing to report. */
 
 import { isIP } from 'node:net';
-import type { Overview } from '../cluster/overview/overview.ts';
-import type { Published } from '../model/container.ts';
-import { msg, suggest, type Text } from '../model/message.ts';
-import { DUAL_STACK, isLoopback } from '../model/networks.ts';
+import {
+  DUAL_STACK,
+  isLoopback,
+  msg,
+  type Overview,
+  type Published,
+  suggest,
+  type Text,
+} from '@rollcall/deploy';
 import { list, omittedRows, type Paint, ROWS_MAX } from './text.ts';
 
 const NO_HTTPS_HOST = [

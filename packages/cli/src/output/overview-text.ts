@@ -1,12 +1,20 @@
-import type { NodeLine, Overview } from '../cluster/overview/overview.ts';
-import type { ServiceLine } from '../cluster/overview/services.ts';
-import { abbreviate, INLINE_ITEMS_MAX } from '../model/abbreviate.ts';
-import { displayName } from '../model/container.ts';
-import { serviceFlag } from '../model/flags.ts';
-import { joinText, msg, suggest, type Text } from '../model/message.ts';
-import { shortImage } from '../model/release-name.ts';
-import { serverName } from '../model/server-name.ts';
-import { DEFAULT_SERVICE, routesVariable } from '../model/service-variables.ts';
+import {
+  abbreviate,
+  DEFAULT_SERVICE,
+  displayName,
+  INLINE_ITEMS_MAX,
+  joinText,
+  msg,
+  type NodeLine,
+  type Overview,
+  routesVariable,
+  type ServiceLine,
+  serverName,
+  serviceFlag,
+  shortImage,
+  suggest,
+  type Text,
+} from '@rollcall/deploy';
 import { certificatesTable, trustNote } from './certificates.ts';
 import { routeNotes } from './notes.ts';
 import { balancerAddresses } from './result-text.ts';

@@ -1,5 +1,5 @@
+import type { Change } from '@rollcall/deploy';
 import { expect, it } from 'vitest';
-import type { Change } from '../deploy/plan/changes.ts';
 import { planText } from './plan-text.ts';
 
 it.each([

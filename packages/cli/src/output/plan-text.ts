@@ -1,14 +1,19 @@
 /** The plan that a command prints before it changes anything. */
 
-import { type Change, isDeployed, type ServiceChange } from '../deploy/plan/changes.ts';
-import type { CheckedPlan } from '../deploy/plan/checked-plan.ts';
-import type { Risk } from '../deploy/risks/risk.ts';
-import { abbreviate } from '../model/abbreviate.ts';
-import type { Spec } from '../model/container.ts';
-import { counted } from '../model/counted.ts';
-import { bindText, isLoopback } from '../model/networks.ts';
-import { hostPorts } from '../model/port-holders.ts';
-import { shortImage } from '../model/release-name.ts';
+import {
+  abbreviate,
+  bindText,
+  type Change,
+  type CheckedPlan,
+  counted,
+  hostPorts,
+  isDeployed,
+  isLoopback,
+  type Risk,
+  type ServiceChange,
+  type Spec,
+  shortImage,
+} from '@rollcall/deploy';
 import type { Paint } from './text.ts';
 
 type Row = readonly [action: string, subject: string, details: string];

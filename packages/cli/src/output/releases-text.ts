@@ -1,4 +1,4 @@
-import type { Release } from '../deploy/releases/release.ts';
+import type { Release } from '@rollcall/deploy';
 import { type Paint, table } from './text.ts';
 
 /** A release without its variables and secrets. `rollcall releases --json` prints a list of these. */

@@ -1,9 +1,16 @@
 import { isIP } from 'node:net';
+import {
+  commandLine,
+  joinText,
+  msg,
+  type NodeLine,
+  type Overview,
+  type Published,
+  serverName,
+  statsAddress,
+  type Text,
+} from '@rollcall/deploy';
 import { INTERNAL_ROUTE, tcpPortOf } from '@rollcall/membership';
-import type { NodeLine, Overview } from '../cluster/overview/overview.ts';
-import { type Published, statsAddress } from '../model/container.ts';
-import { commandLine, joinText, msg, type Text } from '../model/message.ts';
-import { serverName } from '../model/server-name.ts';
 import { certificatesTable, trustNote } from './certificates.ts';
 import { exposureNotes, routeNotes } from './notes.ts';
 import type { Paint } from './text.ts';

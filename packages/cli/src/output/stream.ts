@@ -1,4 +1,4 @@
-import { CliError } from '../model/errors.ts';
+import { CliError } from '@rollcall/deploy';
 
 /** An output stream: a terminal, a file, a pipe, or a test. */
 export interface Output {

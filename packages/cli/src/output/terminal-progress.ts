@@ -1,5 +1,4 @@
-import type { Text } from '../model/message.ts';
-import type { Progress } from '../model/progress.ts';
+import type { Progress, Text } from '@rollcall/deploy';
 import type { Output } from './stream.ts';
 import { createPaint } from './text.ts';
 

@@ -2,7 +2,7 @@
 
 import { fileURLToPath } from 'node:url';
 import { styleText } from 'node:util';
-import { joinText, msg, suggest, type Text } from '../model/message.ts';
+import { joinText, msg, suggest, type Text } from '@rollcall/deploy';
 import { commandName } from './command-name.ts';
 import type { Output } from './stream.ts';
 

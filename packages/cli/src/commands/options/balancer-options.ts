@@ -1,7 +1,6 @@
-import { DEFAULT_BALANCER_IMAGE } from '../../deploy/desired/balancers.ts';
-import { DEFAULT_PORTS, HTTPS_PORTS } from '../../deploy/ports/balancer-ports.ts';
-import { volumeTarget } from '../../model/mounts.ts';
-import { parseAddress, parseBind } from '../../model/networks.ts';
+import { DEFAULT_BALANCER_IMAGE } from '@rollcall/app-file';
+import { parseAddress, parseBind, volumeTarget } from '@rollcall/deploy';
+import { DEFAULT_PORTS, HTTPS_PORTS } from '@rollcall/drivers';
 import { envRemoval, image, port } from './common-options.ts';
 import { integer, list, onOrOff, pairs, repeated, single } from './options.ts';
 import { parseVolume, VOLUME_SYNTAX, volumeRemoval } from './run-options.ts';

@@ -1,9 +1,16 @@
+import {
+  CLUSTER_NAME_SYNTAX,
+  CliError,
+  DEFAULT_CLUSTER,
+  isClusterName,
+  ORDERS,
+  READY_TIMEOUT_SECONDS,
+  RESERVED_VARIABLES,
+  routesVariable,
+  serviceVariable,
+  WATCH_SECONDS,
+} from '@rollcall/deploy';
 import { isNodeName, type Route } from '@rollcall/membership';
-import { DEFAULT_CLUSTER, READY_TIMEOUT_SECONDS, WATCH_SECONDS } from '../../model/defaults.ts';
-import { CliError } from '../../model/errors.ts';
-import { CLUSTER_NAME_SYNTAX, isClusterName } from '../../model/names.ts';
-import { ORDERS } from '../../model/order.ts';
-import { RESERVED_VARIABLES, routesVariable, serviceVariable } from '../../model/service-variables.ts';
 import {
   flag,
   integer,

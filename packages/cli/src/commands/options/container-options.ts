@@ -2,8 +2,7 @@
 
 import { isIP } from 'node:net';
 import { posix } from 'node:path';
-import type { Entry } from '../../model/run-options.ts';
-import type { Ulimit } from '../../model/run-settings.ts';
+import type { Entry, Ulimit } from '@rollcall/deploy';
 import { list, onOrOff, optionalFlag, pairs, repeated, single, trailingWords } from './options.ts';
 
 function parseHostName(text: string): string | undefined {

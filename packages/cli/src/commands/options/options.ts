@@ -1,5 +1,4 @@
-import { CliError } from '../../model/errors.ts';
-import type { Text } from '../../model/message.ts';
+import { CliError, type Text } from '@rollcall/deploy';
 
 /** How an option appears in the help. */
 export interface OptionHelp {

@@ -1,9 +1,8 @@
 /** Properties of the option parsers. Each generator builds valid input, and each property asserts the parsed value. */
 import { resolve } from 'node:path';
+import { parseAddress, volumeTarget } from '@rollcall/deploy';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { volumeTarget } from '../../model/mounts.ts';
-import { parseAddress } from '../../model/networks.ts';
 import { parseBytes, parseCapability } from './container-options.ts';
 import { integer, pairs } from './options.ts';
 import { parseMemory, parseSecret, parseVolume } from './run-options.ts';

@@ -1,7 +1,7 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { volumeTarget } from '@rollcall/deploy';
 import { describe, expect, it } from 'vitest';
-import { volumeTarget } from '../../model/mounts.ts';
 import { parseMemory, parseSecret, parseVolume, runOptions } from './run-options.ts';
 
 describe('a volume', () => {

@@ -2,8 +2,7 @@
 
 import { homedir } from 'node:os';
 import { posix, resolve } from 'node:path';
-import { CliError } from '../../model/errors.ts';
-import type { RunOptions, SecretFile } from '../../model/run-options.ts';
+import { CliError, type RunOptions, type SecretFile } from '@rollcall/deploy';
 import { filePath } from './common-options.ts';
 import { containerOptions, parseBytes } from './container-options.ts';
 import { list, type Option, pairs, repeated, single } from './options.ts';

@@ -1,10 +1,6 @@
-import type { Session } from '../../deploy/context.ts';
-import type { Engine } from '../../engine/engine.ts';
+import type { Clock, Engine, Progress, Session, Text } from '@rollcall/deploy';
+import type { ImageHost } from '@rollcall/drivers';
 import type { Host } from '../../host.ts';
-import type { ImageHost } from '../../images/obtain.ts';
-import type { Clock } from '../../model/async.ts';
-import type { Text } from '../../model/message.ts';
-import type { Progress } from '../../model/progress.ts';
 import type { Options, ValuesOf } from '../options/options.ts';
 
 /** The host, and the progress display that all layers share during one command. */

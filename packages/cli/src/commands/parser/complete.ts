@@ -1,10 +1,6 @@
-import { readCluster } from '../../cluster/cluster.ts';
-import { targetNames } from '../../cluster/targets.ts';
-import { requireAnyNodes } from '../../cluster/unmanaged.ts';
-import { locateCluster } from '../../deploy/app/locate.ts';
+import { locateCluster } from '@rollcall/app-file';
+import { clusterNames, displayName, readCluster, requireAnyNodes, targetNames } from '@rollcall/deploy';
 import type { Host } from '../../host.ts';
-import { displayName } from '../../model/container.ts';
-import { clusterNames } from '../../model/labels.ts';
 import { COMPLETION_REQUEST } from '../completion.ts';
 import { findCommand } from '../index.ts';
 import { connectToCluster } from '../open-cluster.ts';

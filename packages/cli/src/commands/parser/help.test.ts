@@ -1,7 +1,7 @@
+import { EXIT } from '@rollcall/deploy';
 import { describe, expect, it } from 'vitest';
 import { rollcall } from '../../cli.ts';
 import type { Host } from '../../host.ts';
-import { EXIT } from '../../model/errors.ts';
 import type { HelpEntry, HelpPage } from '../../output/help-text.ts';
 import { COMMAND } from '../../output/text.ts';
 import { commandGroups, commands } from '../index.ts';

@@ -1,6 +1,6 @@
+import { VERSION } from '@rollcall/drivers';
 import yargs, { type Argv } from 'yargs';
 import type { Host } from '../../host.ts';
-import { VERSION } from '../../model/version.ts';
 import { type HelpPage, helpText } from '../../output/help-text.ts';
 import { COMPLETION_REQUEST } from '../completion.ts';
 import { commands, findCommand } from '../index.ts';

@@ -1,7 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
+import { type Engine, Interruption } from '@rollcall/deploy';
 import { expect, it } from 'vitest';
-import type { Engine } from '../../engine/engine.ts';
-import { Interruption } from '../../model/interruption.ts';
 import { rollback } from '../rollback.ts';
 import { recordingHost } from '../test-host.ts';
 import type { Command } from './command.ts';

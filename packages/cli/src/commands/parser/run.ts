@@ -1,11 +1,16 @@
-import { ClusterLock } from '../../cluster/lock.ts';
-import type { Engine } from '../../engine/engine.ts';
+import {
+  CliError,
+  type Engine,
+  Interruption,
+  Message,
+  msg,
+  suggest,
+  systemClock,
+  type Text,
+  within,
+} from '@rollcall/deploy';
+import { ClusterLock, cleanUpImages } from '@rollcall/drivers';
 import type { Host } from '../../host.ts';
-import { cleanUpImages } from '../../images/retention/clean-up.ts';
-import { systemClock, within } from '../../model/async.ts';
-import { CliError } from '../../model/errors.ts';
-import { Interruption } from '../../model/interruption.ts';
-import { Message, msg, suggest, type Text } from '../../model/message.ts';
 import { TerminalProgress } from '../../output/terminal-progress.ts';
 import { type CommandHost, commandName } from './command.ts';
 import type { ParsedCommand } from './parse.ts';

@@ -1,7 +1,6 @@
+import { CliError, commandLine, msg, suggest } from '@rollcall/deploy';
 import { expect, it } from 'vitest';
 import { report } from '../../cli.ts';
-import { CliError } from '../../model/errors.ts';
-import { commandLine, msg, suggest } from '../../model/message.ts';
 import { COMMAND } from '../../output/text.ts';
 import { findCommand } from '../index.ts';
 import { recordingHost } from '../test-host.ts';

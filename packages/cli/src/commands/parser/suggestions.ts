@@ -1,6 +1,6 @@
+import { renderText, type Text } from '@rollcall/deploy';
 import { shellQuote } from '@rollcall/docker';
 import { Parser } from 'yargs/helpers';
-import { renderText, type Text } from '../../model/message.ts';
 import { COMMAND } from '../../output/text.ts';
 import { findCommand } from '../index.ts';
 import { clusterOptions } from '../options/common-options.ts';

@@ -1,6 +1,6 @@
+import { EXIT } from '@rollcall/deploy';
 import { expect, it } from 'vitest';
 import { rollcall } from '../../cli.ts';
-import { EXIT } from '../../model/errors.ts';
 import { recordingHost } from '../test-host.ts';
 
 it.each([

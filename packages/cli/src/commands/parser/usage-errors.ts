@@ -1,8 +1,6 @@
 /** Explains an invalid command line and suggests a correction. */
 
-import { didYouMean } from '../../model/closest.ts';
-import { CliError } from '../../model/errors.ts';
-import { msg, suggest } from '../../model/message.ts';
+import { CliError, didYouMean, msg, suggest } from '@rollcall/deploy';
 import { commands } from '../index.ts';
 import { type Command, commandName, namedOptions, positionalNames, trailingOption } from './command.ts';
 

@@ -1,0 +1,31 @@
+/** An app as its Compose file describes it, after validation. */
+import type { Spec, VolumeDefinition, Workload } from '@rollcall/deploy';
+import type { ImageSource } from '../images/images.ts';
+import type { ClusterExtension } from './extension.ts';
+
+/** Where the content of a secret or a config comes from. */
+export type FileSource =
+  | { readonly file: string }
+  | { readonly variable: string }
+  | { readonly content: string };
+
+export interface AppService extends Omit<Workload, 'spec' | 'imageId'> {
+  readonly source: ImageSource;
+  /** The rest depends on the image and on the running cluster. */
+  readonly spec: Omit<Spec, 'image' | 'secrets'>;
+  /** The `NAME=VALUE` lines of `x-rollcall.set`. */
+  readonly settings: readonly string[];
+  /** By the name under which a spec lists them. */
+  readonly files: ReadonlyMap<string, FileSource>;
+}
+
+export interface AppVolume extends VolumeDefinition {
+  readonly isExternal: boolean;
+}
+
+export interface App {
+  readonly name: string;
+  readonly cluster: ClusterExtension;
+  readonly services: readonly AppService[];
+  readonly volumes: readonly AppVolume[];
+}

@@ -1,0 +1,199 @@
+/** Compiles one service of a Compose project. */
+import { posix } from 'node:path';
+import {
+  CliError,
+  type Environment,
+  MAX_NODES,
+  NO_PORT,
+  type RunSettings,
+  SECRETS_DIRECTORY,
+  serviceVariable,
+} from '@rollcall/deploy';
+import * as v from 'valibot';
+import type { AppService, FileSource } from './app.ts';
+import { extraSettings, plainSettings, runSettings } from './container-settings.ts';
+import {
+  EXTENSION,
+  extensionOf,
+  misspelledExtensions,
+  type ServiceExtension,
+  serviceExtension,
+} from './extension.ts';
+import {
+  type CommonKeys,
+  type NodeKeys,
+  nodeKeys,
+  type PlainKeys,
+  type ProjectKeys,
+  plainKeys,
+} from './keys.ts';
+import { issueProblems, type Problem } from './problems.ts';
+
+/** Records a problem with a key of the service. */
+type Reject = (key: string, reason: string) => void;
+
+/** Names that already resolve in a cluster's network. */
+const RESERVED_NAME = /^(rollcall|ha\d*)$/i;
+
+export interface CompiledService {
+  /** Undefined if it has problems that prevent further checks. */
+  readonly service: AppService | undefined;
+  readonly problems: readonly Problem[];
+}
+
+/** @param isJob another service waits for it to complete */
+export function compileService(
+  name: string,
+  definition: unknown,
+  project: ProjectKeys,
+  isJob: boolean,
+): CompiledService {
+  const at = ['services', name];
+  const problems = misspelledExtensions(definition, at);
+  const reject: Reject = (key, reason) =>
+    problems.push({ path: [...at, ...key.split('.').filter(Boolean)], reason });
+  const parse = <Schema extends v.GenericSchema>(schema: Schema, value: unknown, path: readonly string[]) => {
+    const result = v.safeParse(schema, value, { message: 'has a value that Rollcall cannot read' });
+    problems.push(...issueProblems(result.issues ?? [], path));
+    return result.success ? result.output : undefined;
+  };
+  if (serviceVariable.parse(name) !== name) reject('', `must be ${serviceVariable.allowed}`);
+  if (RESERVED_NAME.test(name)) reject('', 'is reserved for Rollcall: rename the service');
+  const given = extensionOf(definition);
+  if (given === undefined) {
+    const keys = parse(plainKeys, definition, at);
+    return {
+      service: keys && plainService(common(name, keys, project, reject), keys, isJob, reject),
+      problems,
+    };
+  }
+  if (isJob) reject(EXTENSION, 'is not allowed in a job that must complete: remove it');
+  const [keys, own] = [parse(nodeKeys, definition, at), parse(serviceExtension, given, [...at, EXTENSION])];
+  const base = keys && common(name, keys, project, reject);
+  return { service: base && keys && own && nodeService(base, keys, own, reject), problems };
+}
+
+function common(service: string, keys: CommonKeys, project: ProjectKeys, reject: Reject): AppService {
+  const { environment = {}, depends_on: dependencies = {}, pull_policy: policy } = keys;
+  // A variable without a value is one that the shell does not have.
+  const env = Object.fromEntries(
+    Object.entries(environment).filter((entry): entry is [string, string] => entry[1] !== null),
+  );
+  for (const label of Object.keys(keys.labels ?? {}).filter((each) => each.startsWith('rollcall.'))) {
+    reject('labels', `has ${label}, but labels that start with "rollcall." are reserved`);
+  }
+  const settings = checkedRunSettings(keys, project, reject);
+  return {
+    service,
+    role: 'plain',
+    count: keys.deploy?.replicas ?? keys.scale ?? 1,
+    dependsOn: Object.entries(dependencies)
+      // An optional dependency is absent if its profile is not active.
+      .filter(([name]) => Object.hasOwn(project.services ?? {}, name))
+      .map(([name, { condition }]) => ({ service: name, mustBeHealthy: condition === 'service_healthy' })),
+    source: {
+      service,
+      image: keys.image,
+      build: keys.build,
+      platform: keys.platform,
+      pull: policy === 'always' || policy === 'never' ? policy : 'missing',
+    },
+    spec: { env, service, isFromFile: true, ...settings, extras: extraSettings(keys, project) },
+    settings: [],
+    files: fileSources(keys, project, settings, reject),
+  };
+}
+
+function checkedRunSettings(keys: CommonKeys, project: ProjectKeys, reject: Reject): RunSettings {
+  try {
+    return runSettings(keys, project);
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error;
+    reject(error.message.includes('tmpfs') ? 'tmpfs' : 'cap_add', `has a conflict: ${error.message}`);
+    return {};
+  }
+}
+
+/** Secrets and configs are copied into a container before it starts, so that they also work on a remote engine. */
+function fileSources(
+  keys: CommonKeys,
+  project: ProjectKeys,
+  { volumes, tmpfs, readOnly }: RunSettings,
+  reject: Reject,
+): Map<string, FileSource> {
+  const sources = new Map<string, FileSource>();
+  const mounted = Object.keys({ ...volumes, ...tmpfs });
+  for (const kind of ['secrets', 'configs'] as const) {
+    for (const { source = '', target = source } of keys[kind] ?? []) {
+      const path = posix.resolve(kind === 'secrets' ? SECRETS_DIRECTORY : '/', target);
+      const isSecret = posix.dirname(path) === SECRETS_DIRECTORY;
+      const mount = mounted.find(
+        (each) => `${path}/`.startsWith(`${each}/`) && !(isSecret && each === '/run'),
+      );
+      if (mount !== undefined)
+        reject(kind, `cannot put ${source} inside the mount at ${mount}: choose another target`);
+      if (readOnly && !isSecret)
+        reject(kind, `cannot put ${source} outside ${SECRETS_DIRECTORY}, because of read_only`);
+      const { file, environment: variable, content = '' } = project[kind]?.[source] ?? {};
+      sources.set(
+        isSecret ? posix.basename(path) : path,
+        file ? { file } : variable ? { variable } : { content },
+      );
+    }
+  }
+  return sources;
+}
+
+function plainService(base: AppService, keys: PlainKeys, isJob: boolean, reject: Reject): AppService {
+  if (base.count > 1) {
+    reject(
+      keys.scale === undefined ? 'deploy.replicas' : 'scale',
+      `cannot exceed 1 for a plain container: add ${EXTENSION}`,
+    );
+  }
+  const extras = { ...base.spec.extras, ...plainSettings(keys, isJob) };
+  return { ...base, spec: { ...base.spec, ...(isJob && { isJob }), extras } };
+}
+
+function nodeService(base: AppService, keys: NodeKeys, own: ServiceExtension, reject: Reject): AppService {
+  const { route: routes = [], 'before-deploy': beforeDeploy = [], set = [] } = own;
+  const env = nodeVariables(base.spec.env, keys, own);
+  if (env['ROLLCALL_SERVICE'] !== undefined)
+    reject('environment.ROLLCALL_SERVICE', 'is not allowed: the service has its own name');
+  if (env['ROLLCALL_ROUTE'] !== undefined)
+    reject('environment.ROLLCALL_ROUTE', `is not allowed: use ${EXTENSION}.route`);
+  if (env['ROLLCALL_PORT'] === NO_PORT && routes.length > 0)
+    reject(`${EXTENSION}.route`, 'is not allowed for a worker (port: none)');
+  if (base.spec.command && env['ROLLCALL_COMMAND'])
+    reject('command', 'cannot be combined with ROLLCALL_COMMAND: remove one');
+  const { order, parallelism } = keys.deploy?.update_config ?? {};
+  return {
+    ...base,
+    role: 'backend',
+    spec: {
+      ...base.spec,
+      env,
+      extras: {
+        ...base.spec.extras,
+        ...(order && { updateOrder: order }),
+        // In Compose, 0 means all at once.
+        ...(parallelism !== undefined && { updateParallelism: parallelism || MAX_NODES }),
+      },
+      ...(routes.length > 0 && { routes }),
+      ...(beforeDeploy.length > 0 && { beforeDeploy }),
+    },
+    settings: set.map(([name, value]) => `${name}=${value}`),
+  };
+}
+
+function nodeVariables(env: Environment, keys: NodeKeys, { port, check }: ServiceExtension): Environment {
+  const { expose = [], stop_grace_period: graceMs } = keys;
+  const exposed = expose.length === 1 ? /^(\d+)(?:\/tcp)?$/.exec(expose.join())?.[1] : undefined;
+  return {
+    ...(exposed !== undefined && { ROLLCALL_PORT: exposed }),
+    ...(graceMs !== undefined && { ROLLCALL_DRAIN_SECONDS: String(Math.ceil(graceMs / 1000)) }),
+    ...env,
+    ...(port !== undefined && { ROLLCALL_PORT: port }),
+    ...(check !== undefined && { ROLLCALL_CHECK: check }),
+  };
+}

@@ -1,0 +1,31 @@
+import type { Progress } from '@rollcall/deploy';
+
+/** A line of BuildKit's plain output starts with the number of its step. */
+const STEP_LINE = /^#(\d+) (.*)$/;
+/** `[web 2/5] RUN …`. FROM is never reported as cached. */
+const INSTRUCTION = /^\[[^\]]*\d+\/\d+\] (?!FROM )/;
+/** What a RUN step prints follows the seconds since its start. */
+const PRINTED = /^\d+\.\d+ (.*)$/;
+
+/** Shows the steps of a build that really run, with their output. A fully cached build shows nothing. */
+export class BuildOutput {
+  readonly #progress: Progress;
+  /** The steps that have been announced, but not shown, by number. */
+  readonly #pending = new Map<string, string>();
+
+  constructor(progress: Progress) {
+    this.#progress = progress;
+  }
+
+  add(line: string): void {
+    const [, step = '', text = ''] = STEP_LINE.exec(line) ?? [];
+    if (INSTRUCTION.test(text)) return void this.#pending.set(step, text);
+    if (text === 'CACHED') return void this.#pending.delete(step);
+    const [, printed] = PRINTED.exec(text) ?? [];
+    if (printed === undefined && !text.startsWith('DONE')) return;
+    const instruction = this.#pending.get(step);
+    this.#pending.delete(step);
+    if (instruction !== undefined) this.#progress.print(`  ${instruction}\n`);
+    if (printed !== undefined) this.#progress.print(`    ${printed}\n`);
+  }
+}

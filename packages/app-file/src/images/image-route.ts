@@ -1,0 +1,28 @@
+/** Decides how an image that the file does not build reaches the cluster's engine. */
+import type { ImageContent, ImageOrigin } from '@rollcall/deploy';
+
+export type PullPolicy = 'missing' | 'always' | 'never';
+
+export interface ImageFacts {
+  readonly pull: PullPolicy;
+  /** The architecture that the image must have. */
+  readonly architecture: string;
+  /** The image on the cluster's engine. */
+  readonly present: ImageContent | undefined;
+  /** The image on the engine that `docker` uses, which may be the cluster's. */
+  readonly local: ImageContent | undefined;
+  /** The origin of the local image. Unless that is a registry, a pull could fetch a stranger's image of that name. */
+  readonly origin: ImageOrigin | undefined;
+}
+
+export type ImageRoute = 'keep' | 'ship' | 'pull' | 'pull-or-ship' | 'absent' | 'wrong-architecture';
+
+export function chooseRoute({ pull, architecture, present, local, origin }: ImageFacts): ImageRoute {
+  const canShip = local?.architecture === architecture;
+  const shipping = canShip ? 'ship' : 'wrong-architecture';
+  const mayPull = pull !== 'never' && origin !== 'unknown';
+  if (origin === 'local') return local?.digest === present?.digest ? 'keep' : shipping;
+  if (present) return mayPull && pull === 'always' ? 'pull' : 'keep';
+  if (!mayPull) return local ? shipping : 'absent';
+  return canShip ? 'pull-or-ship' : 'pull';
+}

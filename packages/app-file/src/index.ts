@@ -1,0 +1,18 @@
+export { withUsableBind } from './balancers.ts';
+export { Checkout } from './checkout.ts';
+export { desiredApp } from './desired.ts';
+export { engineHost } from './file/extension.ts';
+export { Project } from './file/project.ts';
+export { type PreparedImage, type PreparedImages, prepareImages } from './images/images.ts';
+export { initAppFile } from './init/init.ts';
+export { remainingProblems } from './init/remaining-problems.ts';
+export { type ClusterLocation, locateCluster } from './locate.ts';
+export { deployer, readProvenance } from './provenance.ts';
+export { readApp, readFileContents, rejectLocalMounts } from './read-app.ts';
+export { deployRisks, rollbackRisks } from './risks/deploy.ts';
+export { readOwnership, takeoverRisk } from './risks/source.ts';
+export { DEFAULT_BALANCER_IMAGE, desiredBalancers, withConnectivity } from './settings/balancers.ts';
+export { parseEnvFile } from './settings/env-syntax.ts';
+export { changedEnvironment } from './settings/environment.ts';
+export { changedRunSettings } from './settings/run-settings.ts';
+export { withSettings } from './settings/service-settings.ts';

@@ -1,0 +1,38 @@
+/** Keeps the ports that were meant for a laptop off the internet. Docker publishes them past firewalls such as UFW. */
+import * as v from 'valibot';
+import { EXTENSION } from '../file/extension.ts';
+import { mappingAt } from '../file/values.ts';
+import type { Draft } from './draft.ts';
+import { onLoopback, portEntry } from './port-mapping.ts';
+import type { Variables } from './variables.ts';
+
+/** Moves a service's published ports to the loopback address. */
+export function closePorts(draft: Draft, service: string, variables: Variables): void {
+  const path = ['services', service, 'ports'];
+  const entries = draft.get(path);
+  if (!Array.isArray(entries)) return;
+  for (const [index, entry] of entries.entries()) {
+    const parsed = v.safeParse(portEntry, entry);
+    const closed = parsed.success ? onLoopback(parsed.output, variables) : undefined;
+    if (closed === undefined) continue;
+    const { target } = mappingAt(entry);
+    const [keys, change] =
+      target === undefined
+        ? [[], `${entry} -> ${closed}`]
+        : [['host_ip'], `${target} gets host_ip ${closed}`];
+    draft.setInList(path, [String(index), ...keys], closed, `${change} (not public)`);
+  }
+}
+
+/** Removes a service's TCP routes. A run without a server makes them from `ports`, for the loopback address. */
+export function closeTcpRoutes(draft: Draft, service: string): void {
+  const path = ['services', service, EXTENSION, 'route'];
+  const route = draft.get(path);
+  if (typeof route !== 'string' || !route.split(',').every((each) => each.trim().startsWith('tcp:'))) return;
+  draft.set(path, '""');
+  draft.warnings.push(closedRouteWarning(service, route));
+}
+
+export function closedRouteWarning(service: string, route: string): string {
+  return `Only other services can reach ${service}. To make it public, set its ${EXTENSION}.route to a host name or to ${route}.`;
+}

@@ -1,0 +1,83 @@
+/** Finds the cluster that a command is for. */
+
+import { CliError, DEFAULT_CLUSTER, isClusterName } from '@rollcall/deploy';
+import * as v from 'valibot';
+import { EXTENSION, engineHost, extensionOf } from './file/extension.ts';
+import { issueProblems } from './file/problems.ts';
+import { Project, type ProjectSession } from './file/project.ts';
+import { boolean, mappingAt } from './file/values.ts';
+
+export interface ClusterLocation {
+  readonly name: string;
+  /** The engine's address; undefined for the engine that `docker` uses. */
+  readonly host: string | undefined;
+  readonly isFromFile: boolean;
+  /** The names of the services in the app file. */
+  readonly services: readonly string[];
+  /** The directory of the app file, unless the command line names the cluster. */
+  readonly directory?: string;
+  /** Whether the app file protects the cluster, which the server may not know yet. */
+  readonly isProtected?: boolean;
+}
+
+interface Identity {
+  readonly name: string;
+  readonly host: unknown;
+  readonly protect: unknown;
+  readonly services: readonly string[];
+}
+
+/**
+ * Returns the cluster of the app file, if there is one. A cluster on the command line is looked for on that file's
+ * host. Only the name and the host are validated, so a problem elsewhere in the file does not prevent a rollback.
+ *
+ * @throws CliError `APP_FILE_INVALID`, `COMPOSE_ABSENT`, `COMPOSE_FAILED`, `USAGE`
+ */
+export async function locateCluster(
+  { cluster, files }: { readonly cluster: string | undefined; readonly files: readonly string[] },
+  session: ProjectSession,
+): Promise<ClusterLocation> {
+  const project = await Project.find(files, session);
+  if (!project) {
+    if (files.length === 0)
+      return { name: cluster ?? DEFAULT_CLUSTER, host: undefined, isFromFile: false, services: [] };
+    throw new CliError('USAGE', `--file has no effect, because ${files.join(', ')} has no ${EXTENSION}`, {
+      advice: 'Select a cluster that Compose manages with --cluster PROJECT.',
+    });
+  }
+  const { name, host, protect, services } = await readIdentity(project);
+  const parsed = v.safeParse(engineHost, host);
+  project.reject(issueProblems(parsed.issues ?? [], [EXTENSION, 'host']));
+  return {
+    name: cluster ?? name,
+    host: (parsed.success && parsed.output) || undefined,
+    isFromFile: true,
+    services,
+    ...(cluster === undefined && { directory: project.directory }),
+    isProtected:
+      (cluster ?? name) === name && protect !== '' && v.safeParse(boolean, protect).output !== false,
+  };
+}
+
+/** Another machine may lack the variables and env files that only the services need. */
+async function readIdentity(project: Project): Promise<Identity> {
+  try {
+    return identityOf((await project.read()).document);
+  } catch (error) {
+    const written = await project.read(['--no-interpolate']).catch(() => Promise.reject(error));
+    const identity = identityOf(written.document);
+    return await project.interpolate(identity, isClusterName(identity.name) ? identity.name : undefined);
+  }
+}
+
+function identityOf(document: unknown): Identity {
+  const extension = extensionOf(document);
+  const entries = Object.entries(mappingAt(extension));
+  const valueAt = (wanted: string) => entries.find(([key]) => key.toLowerCase() === wanted)?.[1] ?? '';
+  return {
+    name: String(mappingAt(document)['name'] ?? ''),
+    host: valueAt('host'),
+    protect: valueAt('protect'),
+    services: Object.keys(mappingAt(mappingAt(document)['services'])),
+  };
+}

@@ -1,0 +1,120 @@
+/** The risks of a deploy from an app file, and of a rollback. */
+
+import {
+  abandonedMounts,
+  allContainers,
+  type CheckedPlan,
+  type Cluster,
+  containersOf,
+  dataRisks,
+  type History,
+  portRisks,
+  type Risk,
+  type RolloutOptions,
+  removalText,
+  riskyChanges,
+  type ServiceChange,
+  type Spec,
+  serviceChanges,
+  serviceContainers,
+} from '@rollcall/deploy';
+import type { Project } from '../file/project.ts';
+import { mappingAt } from '../file/values.ts';
+import { parseWritten } from '../file/yaml.ts';
+import type { PreparedImage } from '../images/images.ts';
+import type { LoadedApp } from '../read-app.ts';
+import { commitRisks, fileRisks, readOwnership, takeoverRisk } from './source.ts';
+
+export async function deployRisks(
+  loaded: LoadedApp,
+  plan: CheckedPlan,
+  images: ReadonlyMap<string, PreparedImage>,
+  { cluster, history }: { readonly cluster: Cluster; readonly history: History },
+  options: RolloutOptions,
+): Promise<Risk[]> {
+  const { app, project } = loaded;
+  const { workloads: targets = [], balancers = [] } = plan.desired;
+  const removals = removedServices(plan, cluster).map(({ service, action }) => {
+    const why = action === 'remove' ? whyUnlisted(service, project) : 'it has 0 replicas';
+    return removalText(service, why, abandonedMounts(service, targets, cluster));
+  });
+  const imageVolumes = ({ service = '' }: Spec) => {
+    const config = images.get(service)?.config;
+    return config && Object.keys(config.Volumes ?? {});
+  };
+  const replaced = serviceChanges(plan.changes)
+    .filter(({ action }) => action === 'replace')
+    .map(({ service }) => service);
+  const renewed = options['renew-anon-volumes'] ? replaced : [];
+  const dropsProtection = history.app.isProtected && app.cluster.protect === false;
+  return [
+    ...(await sourceRisks(loaded, plan, history, removals.length > 0)),
+    ...riskyChanges(removals),
+    ...(await dataRisks(targets, cluster, { imageVolumes, renewed, left: history.app.left ?? [] })),
+    ...portRisks(runningSpecs(cluster), [...startedSpecs(plan), ...balancers.map(({ spec }) => spec)]),
+    ...riskyChanges(dropsProtection ? [`${app.name} is no longer protected`] : []),
+  ];
+}
+
+/** A rollback is expected to remove newer services, so only their data makes that a risk. */
+export async function rollbackRisks(plan: CheckedPlan, release: number, cluster: Cluster): Promise<Risk[]> {
+  const { workloads = [] } = plan.desired;
+  const removals = removedServices(plan, cluster).flatMap(({ service }) => {
+    const abandoned = abandonedMounts(service, workloads, cluster);
+    return abandoned.length > 0
+      ? [removalText(service, `release ${release} does not have it`, abandoned)]
+      : [];
+  });
+  return [
+    ...riskyChanges(removals),
+    ...(await dataRisks(workloads, cluster)),
+    ...portRisks(runningSpecs(cluster), startedSpecs(plan)),
+  ];
+}
+
+async function sourceRisks(
+  { app, checkout, provenance }: LoadedApp,
+  { changes }: CheckedPlan,
+  history: History,
+  removesServices: boolean,
+): Promise<Risk[]> {
+  const ownership = await readOwnership(checkout, history);
+  if (ownership === 'foreign' || (ownership === 'unproven' && removesServices))
+    return [takeoverRisk(app.name, history.app.repository, checkout)];
+  const owner = checkout && ownership === 'unproven' && history.app.repository;
+  const transfer = riskyChanges(
+    owner ? [`${app.name} was deployed from ${owner.location}, which may be another repository`] : [],
+  );
+  if (changes.length === 0) return transfer;
+  const running = history.lastFromFile;
+  return [...transfer, ...(await commitRisks(checkout, running)), ...fileRisks(provenance, running)];
+}
+
+/** Jobs have done their work, and a service that changes its role is only replaced. */
+function removedServices({ changes, desired }: CheckedPlan, cluster: Cluster): ServiceChange[] {
+  const containers = serviceContainers(cluster);
+  return serviceChanges(changes)
+    .filter(({ service, role, action, count }) =>
+      action === 'remove'
+        ? !desired.workloads?.some((each) => each.service === service)
+        : role === 'plain' && count === 0,
+    )
+    .filter((change) => containersOf(change, containers).some(({ spec }) => !spec?.isJob));
+}
+
+function whyUnlisted(service: string, { files }: Project): string {
+  const profiles = files.flatMap(
+    ({ text }) => mappingAt(mappingAt(mappingAt(parseWritten(text))['services'])[service])['profiles'] ?? [],
+  );
+  return profiles.length > 0
+    ? `COMPOSE_PROFILES does not include ${profiles.join(' or ')}`
+    : 'the file does not have it';
+}
+
+function runningSpecs(cluster: Cluster): Spec[] {
+  return allContainers(cluster).flatMap(({ spec }) => spec ?? []);
+}
+
+function startedSpecs({ desired: { workloads = [] } }: CheckedPlan): Spec[] {
+  return workloads.filter(({ count }) => count > 0).map(({ spec }) => spec);
+}

@@ -1,0 +1,163 @@
+/** Actions on one container. */
+
+import { allContainers } from '../cluster/cluster.ts';
+import { killedText } from '../cluster/exits.ts';
+import { collectSecrets, secretPath } from '../cluster/secrets.ts';
+import type { DeployContext } from '../context.ts';
+import { healthOverride } from '../engine/health-file.ts';
+import { resolveUserId } from '../engine/user.ts';
+import {
+  type DesiredContainer,
+  displayName,
+  type FoundContainer,
+  isLive,
+  type OneOff,
+  plainAliases,
+} from '../model/container.ts';
+import { CliError } from '../model/errors.ts';
+import { restartPolicyOf } from '../model/extra-settings.ts';
+import { isLeaving, leavingContainers, plainContainers } from '../model/labels.ts';
+import { extraNetworks } from '../model/networks.ts';
+import { shortImage } from '../model/release-name.ts';
+import { requireRunnable } from '../plan/require-runnable.ts';
+import type { ContainerRef } from '../plan/steps.ts';
+import { inheritedVolumes } from '../volumes/inherited.ts';
+import { inheritState } from './balancer-state.ts';
+import { openPorts } from './holders.ts';
+import type { StepContext } from './step-context.ts';
+
+/** Creates a container, and does not start it. @returns its ID */
+export async function create(container: DesiredContainer, context: DeployContext): Promise<string> {
+  const { engine, name } = context;
+  const containers = container.role === 'plain' ? plainContainers(context) : context.containers;
+  const imageVolumes = await engine.imageVolumes(container.imageId);
+  const volumes = context.renewsVolumes ? {} : inheritedVolumes(container, imageVolumes, containers);
+  const id = await engine.create(name, { ...container, inheritedVolumes: volumes });
+  try {
+    await prepare(id, container, extraNetworks(container, name, containers), context);
+    if (container.role === 'balancer') await inheritState(id, context);
+  } catch (error) {
+    await engine.remove(id);
+    throw error;
+  }
+  return id;
+}
+
+/** Adds the files and networks that the engine does not accept at creation. */
+async function prepare(
+  id: string,
+  { role, spec, oneOff }: Pick<FoundContainer, 'role' | 'spec'> & Pick<DesiredContainer, 'oneOff'>,
+  networks: readonly string[],
+  { engine, keyFile, secrets }: DeployContext,
+): Promise<void> {
+  // Only the user that the container runs as can read it.
+  if (keyFile && role !== 'plain')
+    await engine.putFile(id, { ...(await keyFile()), owner: await resolveUserId(engine, id) });
+  for (const [name, version] of Object.entries(spec?.secrets ?? {})) {
+    const content = secrets.get(version);
+    // Secrets are world-readable, as in Docker, because an app may drop privileges after it starts.
+    if (content) await engine.putFile(id, { path: secretPath(name), content, mode: 0o444, owner: 0 });
+  }
+  const health = role === 'backend' && spec && !oneOff && healthOverride(spec);
+  if (health) await engine.putFile(id, health);
+  const aliases = role === 'plain' && spec && !oneOff ? plainAliases(spec) : [];
+  for (const network of networks) {
+    // A network that the user connected may have been removed since.
+    if (await engine.network(network)) await engine.connect(network, id, aliases);
+  }
+}
+
+/** Starts a container, and the port holders of a balancer, unless they are running. */
+export async function start(container: FoundContainer, context: StepContext): Promise<void> {
+  const { id, role, spec } = container;
+  if (role === 'balancer') await openPorts(id, context);
+  await restoreRestartPolicy(container, context);
+  if (isLive(container)) return;
+  // The command that created it may have been interrupted before this.
+  const missing = spec?.networks?.filter((network) => !container.networks.includes(network)) ?? [];
+  await prepare(id, container, missing, context);
+  await context.engine.start(id);
+  context.progress.done(
+    displayName(container),
+    container.state === 'created' && spec ? `started from ${shortImage(spec.image)}` : 'started',
+  );
+}
+
+/** Stops a container, which drains it. @returns a summary for the progress line; empty if it was not running */
+export async function stop(container: FoundContainer, { engine, progress }: DeployContext): Promise<string> {
+  const { id, role } = container;
+  // The engine would start one that is restarting again, alongside its successor.
+  if (container.state === 'restarting') await engine.stop(id);
+  // A leaving worker may have been killed while no command was waiting for it.
+  if (!isLive(container) && !isLeaving(container)) return '';
+  progress.waiting(`${displayName(container)} to finish its requests and stop`);
+  await engine.stop(id);
+  const life = await engine.life(id);
+  const { exitCode } = life;
+  const killed = killedText(container, life);
+  if (killed) progress.warn(`${displayName(container)} ${killed}`);
+  return `${role === 'backend' ? 'drained, ' : ''}stopped${exitCode === 0 ? '' : `, ${exitText(exitCode)},`}`;
+}
+
+/** An interruption is not checked for in between, because it would leave the container stopped. */
+export async function stopAndStart(container: FoundContainer, context: StepContext): Promise<void> {
+  await stop(container, context);
+  await restoreRestartPolicy(container, context);
+  await context.engine.start(container.id);
+  context.progress.done(container.node, 'restarted');
+}
+
+/** Reverts that part of the `retire` operation. */
+async function restoreRestartPolicy(
+  { id, role, spec, compose }: FoundContainer,
+  { engine, journal }: StepContext,
+): Promise<void> {
+  const policy = compose ? journal.restartPolicies.get(id) : restartPolicyOf(spec?.extras);
+  if (role !== 'balancer' && policy !== undefined) await engine.setRestartPolicy(id, policy);
+}
+
+function exitText(exitCode: number): string {
+  if (exitCode === 70) return 'but some of its processes had to be killed (70)';
+  if (exitCode === 137) return 'but it had to be killed (137)';
+  return `with exit code ${exitCode}`;
+}
+
+/** Reads containers again, and omits those that do not exist. */
+export async function refreshed(
+  containers: readonly ContainerRef[],
+  context: DeployContext,
+): Promise<FoundContainer[]> {
+  if (containers.length === 0) return [];
+  const cluster = await context.read();
+  const wanted = new Set(containers.map(({ node, id = node }) => id));
+  return [...allContainers(cluster), ...leavingContainers(cluster)].filter(
+    ({ id, node }) => wanted.has(id) || wanted.has(node),
+  );
+}
+
+/** @throws CliError `NODE_DOWN` */
+export async function requireExisting(
+  container: ContainerRef,
+  context: DeployContext,
+): Promise<FoundContainer> {
+  const [found] = await refreshed([container], context);
+  if (found) return found;
+  throw new CliError('NODE_DOWN', `${container.node} was removed by another program`);
+}
+
+/**
+ * Creates a one-off container, and does not start it. It gets no gossip key. With a slot, it shares the anonymous
+ * volumes of that slot's node, which are not removed with it.
+ *
+ * @returns its ID
+ * @throws CliError also `NETWORK_ABSENT`, `SECRET_ABSENT`
+ */
+export async function createOneOff(
+  container: DesiredContainer & { readonly oneOff: OneOff },
+  context: DeployContext,
+): Promise<string> {
+  const { engine } = context;
+  await requireRunnable([container.spec], engine);
+  const secrets = await collectSecrets([container.spec], context.secrets, allContainers(context), engine);
+  return await create(container, { ...context, secrets, keyFile: undefined });
+}

@@ -1,0 +1,56 @@
+/** Starts and removes the port holders of a cluster's balancers. */
+
+import type { DeployContext } from '../context.ts';
+import { all } from '../model/async.ts';
+import { type FoundContainer, type HostPort, portsOf } from '../model/container.ts';
+import type { EngineContainer } from '../model/engine-container.ts';
+import { STAND_IN } from '../model/names.ts';
+import { addressOf, type PortHolder, portHolders } from '../model/port-holders.ts';
+
+type Context = Pick<DeployContext, 'name' | 'engine' | 'read'>;
+
+/**
+ * Plans the holders for a balancer that is about to start. Holders that have one of its ports in any other way are removed.
+ * A stand-in disturbs nothing that serves clients, and gets the remaining ports when its successor starts.
+ */
+export function planHolders(
+  { node, spec, heldPorts, closedPorts = [] }: FoundContainer,
+  holders: readonly PortHolder[],
+  containers: readonly EngineContainer[],
+): { remove: PortHolder[]; create: HostPort[] } {
+  const isFree = ({ port }: HostPort) =>
+    !containers.some(({ published }) => published.some((each) => each.port === port));
+  const create = closedPorts.filter((port) => node !== STAND_IN || isFree(port));
+  const needed = heldPorts ? create.map(({ port }) => port) : spec?.published ? portsOf(spec.published) : [];
+  return { remove: holders.filter(({ port }) => needed.includes(port)), create };
+}
+
+/** Makes the ports of a balancer available to it. @throws CliError `PORT_TAKEN` */
+export async function openPorts(id: string, context: Context): Promise<void> {
+  const { name, engine } = context;
+  const cluster = await context.read();
+  const balancer = cluster.containers.find((each) => each.id === id);
+  if (!balancer?.spec) return;
+  const { node, role, spec, imageId } = balancer;
+  const { remove, create } = planHolders(balancer, portHolders(name, cluster.all), cluster.all);
+  await all(remove, (holder) => engine.remove(holder.id));
+  await all(create, async (port) => {
+    const holder = await engine.createPortHolder(name, port, { node, role, spec, imageId });
+    try {
+      // The IPv6 network, through which IPv6 clients keep their addresses.
+      for (const network of spec.networks ?? []) await engine.connect(network, holder);
+      await engine.start(holder);
+    } catch (error) {
+      await engine.remove(holder);
+      throw error;
+    }
+  });
+}
+
+/** Removes the holders whose ports no balancer has any more. */
+export async function removeUnusedHolders({ name, engine, read }: Context): Promise<void> {
+  const cluster = await read();
+  const used = cluster.containers.flatMap(({ heldPorts = [] }) => heldPorts.map(addressOf));
+  const unused = portHolders(name, cluster.all).filter((holder) => !used.includes(addressOf(holder)));
+  await all(unused, ({ id }) => engine.remove(id));
+}

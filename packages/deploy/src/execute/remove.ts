@@ -1,0 +1,80 @@
+import { keepLogs } from '../cluster/kept-logs.ts';
+import { readStatus, workerState } from '../cluster/node-status.ts';
+import { all, within } from '../model/async.ts';
+import { displayName, type FoundContainer } from '../model/container.ts';
+import { isLeaving, leavingName } from '../model/labels.ts';
+import type { OperationOf } from '../plan/steps.ts';
+import { refreshed, stop } from './containers.ts';
+import type { StepContext } from './step-context.ts';
+
+/** A worker that takes longer to stop is in a job, for which neither a rollback nor another command has to wait. */
+export const JOB_PATIENCE_MS = 5_000;
+
+export async function removeAll(
+  { containers, why, mayLeave, unlessDisplaced = [] }: Omit<OperationOf<'remove'>, 'do'>,
+  context: StepContext,
+): Promise<void> {
+  const { journal } = context;
+  if (unlessDisplaced.some(({ id }) => journal.displaced.has(id))) return;
+  const found = (await refreshed(containers, context)).filter(({ node }) => !journal.leaving.has(node));
+  const stopped = await all(found, async (container) => {
+    const stopping = stop(container, context);
+    if (!(mayLeave && (await isInJob(container, stopping, context))))
+      return [{ container, how: await stopping }];
+    await markLeaving(container, context);
+    journal.leaving.set(container.node, () => finishLeaving(container, stopping, why, context));
+    return [];
+  });
+  await removeStopped(stopped.flat(), why, context);
+}
+
+async function removeStopped(
+  stopped: readonly { readonly container: FoundContainer; readonly how: string }[],
+  why: string | undefined,
+  context: StepContext,
+): Promise<void> {
+  await keepLogs(
+    context,
+    stopped.map(({ container }) => container),
+  );
+  await all(stopped, async ({ container, how }) => {
+    await context.engine.remove(container.id);
+    const before = how && why !== 'rollback' ? `${how} and ` : '';
+    if (why !== undefined) context.progress.done(displayName(container), `${before}removed (${why})`);
+  });
+}
+
+/** Compose would count a renamed container as one of its service, so its containers are always awaited. */
+async function isInJob(
+  container: FoundContainer,
+  stopping: Promise<unknown>,
+  { engine, clock }: StepContext,
+): Promise<boolean> {
+  if (container.role !== 'backend' || container.isByHand || isLeaving(container)) return false;
+  if (await within(clock, JOB_PATIENCE_MS, Promise.allSettled([stopping]))) return false;
+  // An exec can fail in many ways while its container exits, and `stopping` reports an engine that fails.
+  const status = await readStatus(engine, container).catch(() => undefined);
+  return workerState(status) !== undefined && status?.phase === 'draining';
+}
+
+/** The engine completes the stop even if this command dies. The next change then removes the container. */
+async function markLeaving(
+  { id, name, node }: FoundContainer,
+  { engine, progress }: StepContext,
+): Promise<void> {
+  await engine.setRestartPolicy(id, 'no');
+  await engine.rename(id, leavingName(name));
+  progress.done(node, 'takes no new jobs, and exits after its current one');
+}
+
+/** This runs without the lock, so another command may remove the container first. */
+async function finishLeaving(
+  container: FoundContainer,
+  stopping: Promise<string>,
+  why: string | undefined,
+  context: StepContext,
+): Promise<void> {
+  await Promise.allSettled([stopping]);
+  if ((await refreshed([container], context)).length > 0)
+    await removeStopped([{ container, how: await stopping }], why, context);
+}

@@ -1,0 +1,85 @@
+/** The operations that bring containers up. */
+
+import { all } from '../model/async.ts';
+import type { DesiredContainer } from '../model/container.ts';
+import { CliError, type CliErrorCode } from '../model/errors.ts';
+import { distinctVolumes } from '../model/mounts.ts';
+import { shortImage } from '../model/release-name.ts';
+import type { OperationOf, Starting } from '../plan/steps.ts';
+import { untilPlainReady } from '../readiness/plain.ts';
+import { untilReady } from '../readiness/wait.ts';
+import { nestedVolumeWarnings } from '../volumes/nested.ts';
+import { create, refreshed, requireExisting, start } from './containers.ts';
+import { openPorts } from './holders.ts';
+import type { StepContext } from './step-context.ts';
+
+/** After these errors, the container is kept. */
+const NOT_REMOVED: readonly CliErrorCode[] = ['NOT_READY', 'NODE_DOWN', 'ROUTE_REFUSED'];
+
+export const KEPT_ADVICE =
+  'The container was kept, and will serve requests if it becomes ready. Otherwise, fix the cause and run the command again.';
+
+async function createOnce(container: DesiredContainer, context: StepContext): Promise<string> {
+  const { created } = context.journal;
+  const id =
+    created.get(container) ??
+    (await create({ ...container, imageId: await context.imageOf(container) }, context));
+  created.set(container, id);
+  return id;
+}
+
+export async function createOnly(container: DesiredContainer, context: StepContext): Promise<void> {
+  const { node, role, slot, spec, isPlaceholder } = container;
+  const { progress } = context;
+  await createOnce(container, context);
+  if (isPlaceholder) {
+    const volumes = distinctVolumes(await refreshed([container], context));
+    const kept = volumes.map(({ source, path }) => `, and the volume ${source} at ${path}`).join('');
+    progress.done(node, `created as a placeholder that keeps the image and environment${kept}`);
+  } else if (role === 'plain' && slot === undefined && !spec.isJob) {
+    for (const warning of (await refreshed([container], context)).flatMap(nestedVolumeWarnings))
+      progress.warn(warning);
+  }
+}
+
+export async function startAll(
+  { create: desired, start: existing }: Starting,
+  context: StepContext,
+): Promise<void> {
+  const { engine, progress, journal } = context;
+  await all(desired, async (container) => {
+    const wasCreated = journal.created.has(container);
+    const id = await createOnce(container, context);
+    try {
+      if (container.role === 'balancer') await openPorts(id, context);
+      await engine.start(id);
+    } catch (error) {
+      // A container that cannot start, such as for a taken port, would block its name.
+      // If only the response was lost, it is running, and may have taken a job.
+      if (!wasCreated && (await engine.life(id)).state !== 'running') await engine.remove(id);
+      throw error;
+    }
+    progress.done(container.node, `started from ${shortImage(container.spec.image)}`);
+  });
+  await all(await refreshed(existing, context), (each) => start(each, context));
+}
+
+export async function awaitNodes(
+  { nodes, keeps, withServing }: OperationOf<'await'>,
+  context: StepContext,
+): Promise<void> {
+  try {
+    await untilReady([...new Set([...nodes, ...(withServing ? context.journal.serving : [])])], context);
+  } catch (error) {
+    throw keeps && error instanceof CliError && NOT_REMOVED.includes(error.code)
+      ? error.withAdvice(KEPT_ADVICE)
+      : error;
+  }
+}
+
+export async function awaitPlain(
+  { container, mustBeHealthy }: OperationOf<'await plain'>,
+  context: StepContext,
+): Promise<void> {
+  await untilPlainReady(await requireExisting(container, context), mustBeHealthy, context);
+}

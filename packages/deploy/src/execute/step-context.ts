@@ -1,0 +1,28 @@
+import type { DeployContext } from '../context.ts';
+import type { DesiredContainer } from '../model/container.ts';
+import type { Watch } from './watch.ts';
+
+/** What an execution has done so far. After a crash, the next command observes the containers instead. */
+export class Journal {
+  /** The IDs of the containers that were created. */
+  readonly created = new Map<DesiredContainer, string>();
+  /** The containers that were drained or stopped, by ID. A rollback waits only for those that were ready. */
+  readonly displaced = new Map<string, { readonly wasReady: boolean }>();
+  /** The restart policies that Compose's containers had before they were retired, by ID. They have no spec for it. */
+  readonly restartPolicies = new Map<string, string>();
+  /** The nodes that were ready before a balancer or a sidecar was replaced. */
+  serving: readonly string[] = [];
+  /** The stops that continue while the next batch starts. */
+  stopping: Promise<unknown> = Promise.resolve();
+  /** The workers that are finishing a job. Each function waits for one, and removes it. */
+  readonly leaving = new Map<string, () => Promise<void>>();
+}
+
+export interface StepContext extends DeployContext {
+  readonly journal: Journal;
+  readonly watch: Watch;
+  /** Pulls or wraps an unresolved image, once. @returns its ID */
+  imageOf(
+    container: Pick<DesiredContainer, 'role' | 'spec'> & { readonly imageId: string | undefined },
+  ): Promise<string>;
+}

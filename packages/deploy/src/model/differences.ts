@@ -1,0 +1,78 @@
+import { isDeepStrictEqual } from 'node:util';
+import {
+  type DesiredContainer,
+  type FoundContainer,
+  type Published,
+  type Spec,
+  samePublished,
+  statsAddress,
+} from './container.ts';
+import { extraDifferences } from './extra-settings.ts';
+import { abbreviate, INLINE_ITEMS_MAX } from './message.ts';
+import { shortImage } from './release-name.ts';
+import { runSettingsDifferences } from './run-settings.ts';
+
+/** Describes how a container differs from the desired one. The result is empty if it is up to date. */
+export function differences(
+  { spec, imageId }: Pick<FoundContainer, 'spec' | 'imageId'>,
+  desired: Pick<DesiredContainer, 'spec' | 'imageId'>,
+): string[] {
+  if (!spec) return ['unreadable label'];
+  const { image, env, routes, service, published } = desired.spec;
+  const changes: string[] = [];
+  if (spec.image !== image) changes.push(`image ${shortImage(spec.image)} -> ${shortImage(image)}`);
+  else if (imageId !== desired.imageId) changes.push(`${spec.image} was rebuilt`);
+  const variables = changedKeys(spec.env, env);
+  if (variables.length > 0) changes.push(`environment: ${variables.join(', ')}`);
+  if (!isDeepStrictEqual(spec.routes, routes)) changes.push(describeRouteChanges(spec.routes, routes));
+  if (spec.service !== service) changes.push(`service ${spec.service} -> ${service}`);
+  if (!isDeepStrictEqual(spec.serviceNames, desired.spec.serviceNames))
+    changes.push('the services that it can call by name');
+  // A balancer of an earlier version shares no ports, and need not be replaced for that alone.
+  const sharesOthers = spec.sharedPorts && !samePublished(spec.sharedPorts, desired.spec.sharedPorts);
+  if (!samePublished(spec.published, published)) changes.push(describePortChanges(spec.published, published));
+  else if (sharesOthers)
+    changes.push(`shared ${describePortChanges(spec.sharedPorts, desired.spec.sharedPorts)}`);
+  if (spec.isFromFile !== desired.spec.isFromFile) changes.push('managed by the app file');
+  if (!isDeepStrictEqual(spec.beforeDeploy, desired.spec.beforeDeploy)) changes.push('before-deploy');
+  if (spec.isJob !== desired.spec.isJob) changes.push('runs to completion');
+  changes.push(...extraDifferences(spec.extras, desired.spec.extras));
+  return [...changes, ...runSettingsDifferences(spec, desired.spec)];
+}
+
+function changedKeys<Value>(
+  before: Readonly<Record<string, Value>>,
+  after: Readonly<Record<string, Value>>,
+): string[] {
+  const names = new Set([...Object.keys(before), ...Object.keys(after)]);
+  return [...names].filter((name) => before[name] !== after[name]).sort();
+}
+
+/** Two abbreviated lists could look the same, so long lists are described by their difference. */
+function describeRouteChanges(before: Spec['routes'], after: Spec['routes']): string {
+  if (!before || !after || Math.max(before.length, after.length) <= INLINE_ITEMS_MAX) {
+    return `routes ${[before, after].map((each) => (each ? abbreviate(each) : '(image default)')).join(' -> ')}`;
+  }
+  const [old, desired] = [new Set(before), new Set(after)];
+  const added = after.filter((route) => !old.has(route));
+  const removed = before.filter((route) => !desired.has(route));
+  const changes = Object.entries({ added, removed }).filter(([, routes]) => routes.length > 0);
+  return (
+    changes.map(([how, routes]) => `routes ${how}: ${abbreviate(routes)}`).join('; ') || 'routes reordered'
+  );
+}
+
+function describePortChanges(old: Published | undefined, desired: Published | undefined): string {
+  const [before, after] = [portSettings(old), portSettings(desired)];
+  const changes = changedKeys(before, after).map(
+    (key) => `${key} ${before[key] ?? 'none'} -> ${after[key] ?? 'none'}`,
+  );
+  return `ports: ${changes.join(', ')}`;
+}
+
+function portSettings(published: Published | undefined): Record<string, string | number | undefined> {
+  if (!published) return {};
+  const { bind, http, https, stats, tcp = {} } = published;
+  const routes = Object.entries(tcp).map(([port, hostPort]) => [`tcp:${port}`, hostPort] as const);
+  return { bind, http, https, stats, 'stats-bind': statsAddress(published), ...Object.fromEntries(routes) };
+}

@@ -1,0 +1,150 @@
+/** Compares the services of an app with the running containers. */
+
+import { type FoundContainer, isLive, isPlaceholder, type Spec } from '../model/container.ts';
+import { differences } from '../model/differences.ts';
+import { isNumbered } from '../model/names.ts';
+import { groupBySlot } from '../model/nodes.ts';
+import { containersOf, type ServiceKey, UNRESOLVED, type Workload } from './workload.ts';
+
+/** A line of the printed plan. */
+export type Change =
+  | ServiceChange
+  | BalancerChange
+  | {
+      readonly kind: 'other';
+      readonly action: string;
+      readonly subject: string;
+      readonly details: readonly string[];
+    };
+
+export interface BalancerChange {
+  readonly kind: 'balancer';
+  readonly node: string;
+  readonly action: 'create' | 'replace' | 'restart' | 'start' | 'remove';
+  readonly reasons: readonly string[];
+  /** Clients of the balancer are refused for a few seconds. */
+  readonly closesPorts?: boolean;
+  readonly spec?: Spec | undefined;
+}
+
+export interface ServiceChange extends ServiceKey {
+  readonly kind: 'service';
+  /** `run` is for a job. `start` is for containers that are up to date, but stopped. */
+  readonly action: 'create' | 'replace' | 'restart' | 'scale' | 'start' | 'run' | 'remove';
+  /** The names of what differs. They never include the value of a variable, a setting or a secret. */
+  readonly reasons: readonly string[];
+  readonly countBefore: number;
+  readonly count: number;
+  readonly spec?: Spec | undefined;
+}
+
+export function otherChange(action: string, subject: string, ...details: string[]): Change {
+  return { kind: 'other', action, subject, details };
+}
+
+export function serviceChanges(changes: readonly Change[]): ServiceChange[] {
+  return changes.filter((change) => change.kind === 'service');
+}
+
+/** Whether the service starts to run a new spec, which is when its `before-deploy` and its jobs run. */
+export function isDeployed({ action, count, countBefore }: ServiceChange): boolean {
+  // A spec that was deployed with 0 nodes has never run.
+  return count > 0 && (action === 'replace' || countBefore === 0);
+}
+
+/**
+ * @param obsolete the services to remove
+ * @param failedJobs the jobs whose last run did not succeed
+ */
+export function planChanges(
+  workloads: readonly Workload[],
+  obsolete: readonly ServiceKey[],
+  containers: readonly FoundContainer[],
+  failedJobs: ReadonlySet<string> = new Set(),
+): ServiceChange[] {
+  const own = new Map(
+    workloads.map((workload) => [workload.service, changeOf(workload, containersOf(workload, containers))]),
+  );
+  const deployed = workloads.filter(({ service }) => {
+    const change = own.get(service);
+    return change !== undefined && isDeployed(change);
+  });
+  const needed = new Set(deployed.flatMap((workload) => allDependencies(workload, workloads)));
+  const changes = workloads.flatMap((workload): ServiceChange[] => {
+    const { service, role, count } = workload;
+    const change = own.get(service);
+    if (!workload.spec.isJob) return change ? [change] : [];
+    const isDue =
+      (change !== undefined && isDeployed(change)) || needed.has(workload) || failedJobs.has(service);
+    return isDue && count > 0
+      ? [
+          {
+            kind: 'service',
+            service,
+            role,
+            action: 'run',
+            reasons: [],
+            countBefore: 0,
+            count,
+            spec: workload.spec,
+          },
+        ]
+      : [];
+  });
+  const removals = obsolete.map((key): ServiceChange => {
+    return {
+      kind: 'service',
+      ...key,
+      action: 'remove',
+      reasons: [],
+      countBefore: countOf(containersOf(key, containers)),
+      count: 0,
+    };
+  });
+  return [...changes, ...removals];
+}
+
+function changeOf(workload: Workload, found: readonly FoundContainer[]): ServiceChange | undefined {
+  const { service, role, count, spec } = workload;
+  const countBefore = countOf(found);
+  const change = (action: ServiceChange['action'], reasons: readonly string[] = []): ServiceChange => {
+    return { kind: 'service', service, role, action, reasons, countBefore, count, spec };
+  };
+  if (found.length === 0) return role === 'plain' && count === 0 ? undefined : change('create');
+  const reasons = [...new Set(found.flatMap((each) => whyOutdated(each, workload)))];
+  if (reasons.length > 0) return change('replace', reasons);
+  if (countBefore !== count) return change('scale');
+  // An interrupted restart leaves two equal containers in a slot.
+  const isWhole =
+    found.length <= Math.max(count, 1) && found.every((each) => isLive(each) || isPlaceholder(each));
+  return isWhole && !workload.isUnverified ? undefined : change('start');
+}
+
+/** Empty if the container can stay. */
+export function whyOutdated(container: FoundContainer, workload: Workload): string[] {
+  const { spec, imageId = UNRESOLVED, prefix, keepsOutdated } = workload;
+  if (keepsOutdated) return [];
+  const reasons = differences(container, { spec, imageId });
+  const isRenamed = prefix !== undefined && !isNumbered(container.node, prefix);
+  return reasons.length === 0 && isRenamed ? ['renamed'] : reasons;
+}
+
+export function countOf(containers: readonly FoundContainer[]): number {
+  return groupBySlot(containers.filter((each) => !isPlaceholder(each))).length;
+}
+
+/** The direct and indirect dependencies of a service, each after its own. Compose has rejected cycles. */
+export function allDependencies(workload: Workload, workloads: readonly Workload[]): Workload[] {
+  const ordered = new Set<Workload>();
+  const visit = ({ dependsOn }: Workload) => {
+    for (const dependency of workloads.filter(({ service }) =>
+      dependsOn.some((each) => each.service === service),
+    )) {
+      if (ordered.has(dependency)) continue;
+      visit(dependency);
+      ordered.add(dependency);
+    }
+  };
+  visit(workload);
+  return [...ordered];
+}

@@ -1,0 +1,63 @@
+import { allContainers, type Cluster } from '../cluster/cluster.ts';
+import { collectSecrets, type SecretTexts } from '../cluster/secrets.ts';
+import type { DriverContext } from '../driver.ts';
+import { requireOwnNetwork } from '../execute/networks.ts';
+import { containerName, type DesiredContainer } from '../model/container.ts';
+import { CliError } from '../model/errors.ts';
+import { CLUSTER_LABEL } from '../model/labels.ts';
+import { isDeployed, serviceChanges } from './changes.ts';
+import type { DesiredApp } from './desired.ts';
+import { observe } from './observe.ts';
+import { type Plan, plan } from './plan.ts';
+import { requireRunnable } from './require-runnable.ts';
+import { startedBy } from './steps.ts';
+
+/** A plan that the engine can run, with what its execution needs. */
+export interface CheckedPlan extends Plan {
+  readonly desired: DesiredApp;
+  readonly secrets: SecretTexts;
+}
+
+/**
+ * Observes the cluster and plans. It changes nothing.
+ *
+ * @throws CliError `NAME_TAKEN`, `NETWORK_ABSENT`, `SECRET_ABSENT`, `USAGE`
+ */
+export async function checkedPlan(desired: DesiredApp, context: DriverContext): Promise<CheckedPlan> {
+  const { engine, driver, watchMs } = context;
+  const [observed, scheduler] = await Promise.all([
+    observe(desired, context),
+    driver.scheduler?.(desired, context),
+  ]);
+  const planned = plan(observed, desired, { watchMs, scheduler });
+  const { create, start } = startedBy(planned.steps);
+  if (desired.workloads || create.length > 0) requireOwnNetwork(observed.network, context.name);
+  requireFreeNames(create, context);
+  const specs = [...create, ...start, ...serviceChanges(planned.changes).filter(isDeployed)].flatMap(
+    ({ spec }) => spec ?? [],
+  );
+  // A balancer's only extra network is the cluster's own IPv6 network, which the plan creates.
+  await requireRunnable(
+    specs.filter(({ published }) => !published),
+    engine,
+  );
+  const local = [...create, ...start].flatMap(({ spec }) => spec ?? []);
+  const secrets = await collectSecrets(local, desired.secrets ?? new Map(), allContainers(context), engine);
+  return { ...planned, desired, secrets };
+}
+
+function requireFreeNames(
+  containers: readonly DesiredContainer[],
+  { name: cluster, all: existing }: Cluster,
+): void {
+  for (const { node } of containers) {
+    const name = containerName(cluster, node);
+    const holder = existing.find((each) => each.name === name && each.labels[CLUSTER_LABEL] !== cluster);
+    if (!holder) continue;
+    const { state, labels } = holder;
+    const owner = labels[CLUSTER_LABEL] ? `in the cluster "${labels[CLUSTER_LABEL]}"` : 'outside the cluster';
+    throw new CliError('NAME_TAKEN', `the name "${name}" is taken by a container (${state}) ${owner}`, {
+      advice: 'Remove or rename it, or choose another cluster name with --cluster.',
+    });
+  }
+}

@@ -1,0 +1,61 @@
+import type { Cluster } from '../cluster/cluster.ts';
+import type { SecretTexts } from '../cluster/secrets.ts';
+import type { DeployContext } from '../context.ts';
+import type { VolumeDefinition } from '../engine/volume-store.ts';
+import type { DesiredContainer, FoundContainer } from '../model/container.ts';
+import type { CliError } from '../model/errors.ts';
+import type { Progress } from '../model/progress.ts';
+import type { Change } from './changes.ts';
+import type { Step } from './steps.ts';
+import type { Teardown } from './teardown.ts';
+import type { DesiredTraffic } from './traffic.ts';
+import type { ServiceKey, Strategy, Workload } from './workload.ts';
+
+/** What a command wants the cluster to be. Whatever it omits stays as it is. */
+export interface DesiredApp {
+  readonly workloads?: readonly Workload[];
+  /** The services to remove. Their volumes are kept. */
+  readonly obsolete?: readonly ServiceKey[];
+  /** All balancers; any other is removed. */
+  readonly balancers?: readonly DesiredContainer[] | undefined;
+  /** Running sidecars are replaced if they differ from these. */
+  readonly sidecars?: readonly DesiredContainer[];
+  /** Containers to replace by copies of themselves. */
+  readonly restart?: { readonly containers: readonly FoundContainer[]; readonly strategy: Strategy };
+  /**
+   * Set if the workloads are a whole app, which changes in `depends_on` order. A rollback runs no `before-deploy`.
+   * Otherwise, all workloads start together with the balancers.
+   */
+  readonly whole?: 'deploy' | 'rollback';
+  /** Also waits for the balancers, and for those nodes of the workloads that need no change. */
+  readonly awaitsAll?: boolean;
+  /** Other secrets are taken from the existing containers. */
+  readonly secrets?: SecretTexts | undefined;
+  /** The named volumes that the workloads need. */
+  readonly volumes?: readonly VolumeDefinition[];
+  readonly traffic?: DesiredTraffic;
+  readonly drainedHost?: { readonly name: string; readonly isDrained: boolean };
+  /** Removes the whole cluster, or the service in `obsolete`. */
+  readonly teardown?: Teardown;
+  /** The steps for containers that another program defines and creates, such as Compose. */
+  readonly unmanaged?: readonly Step[];
+  readonly record?: ReleaseRecord;
+}
+
+/** Keeps the release history in step with the containers. */
+export interface ReleaseRecord {
+  /** Runs before the first change, or before `commit` if there is none. */
+  begin(changes: readonly Change[]): Promise<void>;
+  commit(context: DeployContext): Promise<void>;
+  /** Runs after a failed step has rolled itself back, to revert the steps before it. @returns the error to report */
+  recover?(failure: Failure): Promise<CliError>;
+}
+
+export interface Failure {
+  readonly error: CliError;
+  /** Those of the plan that failed. */
+  readonly changes: readonly Change[];
+  readonly progress: Progress;
+  /** Plans and executes another desired app. */
+  apply(desired: DesiredApp, cluster: Cluster): Promise<void>;
+}

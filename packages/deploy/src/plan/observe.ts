@@ -1,0 +1,103 @@
+import { allContainers, type Cluster } from '../cluster/cluster.ts';
+import { isDrained, readStatuses, workerState } from '../cluster/node-status.ts';
+import { halfReplaced } from '../cluster/overview/unfinished.ts';
+import type { DeployContext } from '../context.ts';
+import type { EngineNetwork } from '../engine/engine.ts';
+import { isStoodIn } from '../execute/in-place.ts';
+import { all } from '../model/async.ts';
+import { type FoundContainer, isLive } from '../model/container.ts';
+import { leavingContainers, plainContainers } from '../model/labels.ts';
+import { balancerName } from '../model/names.ts';
+import { serviceNodes } from '../model/nodes.ts';
+import { supportsPortHolders } from '../model/port-holders.ts';
+import { withEqualImages } from '../releases/equal-images.ts';
+import type { DesiredApp } from './desired.ts';
+import { containersOf, UNRESOLVED, type Workload } from './workload.ts';
+
+/** Everything that `plan` knows about a cluster. */
+export interface Observed {
+  /** The nodes and plain containers. One that runs the same content as a desired image has that image's ID. */
+  readonly containers: readonly FoundContainer[];
+  /** Replaced workers that were still in a job. */
+  readonly leaving: readonly FoundContainer[];
+  readonly network: EngineNetwork | undefined;
+  /** The jobs whose last run did not succeed. */
+  readonly failedJobs: ReadonlySet<string>;
+  /** The running nodes that serve no requests, in services that are being scaled down. */
+  readonly unavailable: ReadonlySet<string>;
+  /** The workers that an interrupted replacement has left in their last job. The engine may be stopping them. */
+  readonly finishing: ReadonlySet<string>;
+  /** A stand-in is the only one that serves the ports of the first balancer. */
+  readonly isStoodIn: boolean;
+  /** The first balancer's next image supports port holders. */
+  readonly usesHolders: boolean;
+}
+
+export async function observe(desired: DesiredApp, context: DeployContext): Promise<Observed> {
+  const { name, engine } = context;
+  const { workloads = [], balancers = [], sidecars = [] } = desired;
+  const [containers, network, failedJobs, unavailable, finishing, stoodIn, usesHolders] = await Promise.all([
+    withEqualImages(allContainers(context), [...balancers, ...workloads, ...sidecars], engine),
+    engine.network(name),
+    all(workloads, (each) => failedJob(each, context)),
+    all(workloads, (each) => unavailableNodes(each, context)),
+    finishingWorkers(context),
+    isStoodIn(context.containers, context),
+    supportsHolders(desired, context),
+  ]);
+  return {
+    containers,
+    leaving: leavingContainers(context),
+    network,
+    failedJobs: new Set(failedJobs.flat()),
+    unavailable: new Set(unavailable.flat()),
+    finishing: new Set(finishing),
+    isStoodIn: stoodIn,
+    usesHolders,
+  };
+}
+
+async function failedJob(workload: Workload, cluster: Cluster): Promise<string[]> {
+  const runs = workload.spec.isJob ? containersOf(workload, plainContainers(cluster)) : [];
+  const succeeded = await all(
+    runs,
+    async ({ id, state }) => state === 'exited' && (await cluster.engine.life(id)).exitCode === 0,
+  );
+  return succeeded.includes(false) ? [workload.service] : [];
+}
+
+async function unavailableNodes(
+  { service, count }: Workload,
+  { engine, containers }: Cluster,
+): Promise<string[]> {
+  const live = serviceNodes(containers, service).filter(isLive);
+  if (count === 0 || live.length <= count) return [];
+  const statuses = await readStatuses(engine, live);
+  return live.flatMap(({ node, state }) => {
+    const status = statuses.get(node);
+    return state === 'paused' || isDrained(status) || status?.problem !== undefined ? [node] : [];
+  });
+}
+
+async function finishingWorkers(cluster: Cluster): Promise<string[]> {
+  const nodes = halfReplaced(cluster).filter((each) => each.role === 'backend' && isLive(each));
+  return [...(await readStatuses(cluster.engine, nodes))].flatMap(([node, status]) =>
+    workerState(status) && status?.phase === 'draining' ? [node] : [],
+  );
+}
+
+async function supportsHolders(
+  { balancers, restart }: DesiredApp,
+  { engine, containers }: Cluster,
+): Promise<boolean> {
+  const isFirst = ({ node }: { readonly node: string }) => node === balancerName(0);
+  const [old, next] = [
+    containers.find(isFirst),
+    balancers?.find(isFirst) ?? restart?.containers.find(isFirst),
+  ];
+  if (!old || !next || next.imageId === UNRESOLVED) return true;
+  if (old.heldPorts && next.imageId === old.imageId) return true;
+  // The engine may have deleted the image of a running container.
+  const image = await engine.finishedImage(next.imageId);
+  return image ? supportsPortHolders(image.config) : old.heldPorts !== undefined;
+}

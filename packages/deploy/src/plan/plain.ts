@@ -1,0 +1,71 @@
+/** Plain containers run their image as it is. There is never more than one running for a service. */
+
+import { followToExit, untilCompleted } from '../execute/job.ts';
+import { type DesiredContainer, type FoundContainer, isLive } from '../model/container.ts';
+import { differences } from '../model/differences.ts';
+import { defaultPrefix, type Names } from '../model/names.ts';
+import { createAhead, stopFirst } from './replacement.ts';
+import { call, removal, type Step } from './steps.ts';
+import { UNRESOLVED, type Workload } from './workload.ts';
+
+/**
+ * Starts or replaces the container of a service, and waits until it is ready. A job runs to completion.
+ *
+ * The old container is removed only when the new one is ready. So an interruption never loses its anonymous volumes,
+ * and a failure restarts it.
+ *
+ * @param mustBeHealthy another service depends on it with `service_healthy`
+ */
+export function planPlain(
+  { service, count, spec, imageId = UNRESOLVED }: Workload,
+  found: readonly FoundContainer[],
+  names: Names,
+  mustBeHealthy: boolean,
+): Step[] {
+  if (count === 0) return removal(found, 'scaled to 0');
+  const successor = (): DesiredContainer => {
+    const node = names.take(defaultPrefix(service));
+    return { node, role: 'plain', spec, imageId, ...(found[0] && { slot: found[0].slot }) };
+  };
+  if (spec.isJob) return [jobStep(successor(), found)];
+
+  const current = found.find((each) => differences(each, { spec, imageId }).length === 0);
+  const container = current ?? successor();
+  const old = found.filter((each) => each !== current);
+  const starting =
+    'id' in container ? { create: [], start: [container] } : { create: [container], start: [] };
+  // After an interrupted update, the oldest is the one that last worked.
+  const [previous, ...others] = old.toSorted((a, b) => a.createdAt.getTime() - b.createdAt.getTime());
+  const step: Step = {
+    operations: [...stopFirst({ ...starting, old }), { do: 'await plain', container, mustBeHealthy }],
+    ...(previous && {
+      cleanup: [{ do: 'remove', containers: old, why: undefined }],
+      rollback: {
+        operations: [
+          { do: 'retire', containers: [container, ...others] },
+          { do: 'start', create: [], start: [previous] },
+          // Until here, the failed container shows the next command that the previous one may be retired.
+          { do: 'remove', containers: [container], why: 'rollback' },
+          { do: 'await plain', container: previous, mustBeHealthy },
+        ],
+        outcome: `The previous container of ${service} is running again.`,
+      },
+    }),
+  };
+  return current ? [step] : [{ operations: createAhead(starting) }, step];
+}
+
+/** The exited container stays, as a record of the run. As in Compose, there is no timeout. */
+function jobStep(job: DesiredContainer, old: readonly FoundContainer[]): Step {
+  // An interrupted deploy leaves its job running, and a migration must never run twice at once.
+  const earlier = old.filter((each) => isLive(each) && each.spec?.isJob);
+  return {
+    operations: [
+      ...earlier.map(({ id }) => call('await job', (context) => followToExit(id, context))),
+      { do: 'create', containers: [job] },
+      { do: 'remove', containers: old, why: undefined },
+      { do: 'start', create: [job], start: [] },
+      call('await job', (context) => untilCompleted(job, context)),
+    ],
+  };
+}

@@ -1,0 +1,119 @@
+import { finishJobs } from '../execute/job.ts';
+import { createNetwork, ensureIpv6Network } from '../execute/networks.ts';
+import { all } from '../model/async.ts';
+import { isLive } from '../model/container.ts';
+import { distinctVolumes } from '../model/mounts.ts';
+import { Names } from '../model/names.ts';
+import { acceptsRemoteIpv6 } from '../model/networks.ts';
+import { keptVolumesText, unusedVolumes } from '../volumes/unused.ts';
+import { planSidecars } from './balancers.ts';
+import { type Change, planChanges } from './changes.ts';
+import type { DesiredApp } from './desired.ts';
+import type { Observed } from './observe.ts';
+import { planRestart } from './restart.ts';
+import type { Scheduler } from './scheduler.ts';
+import { type Planning, planServices } from './services.ts';
+import { call, removal, type Step, startedBy } from './steps.ts';
+import { planTeardown } from './teardown.ts';
+import { planTraffic } from './traffic.ts';
+import { containersOf, isSameService, type Workload } from './workload.ts';
+
+export interface Plan {
+  readonly steps: readonly Step[];
+  /** What the steps change, in their order. It is empty if the cluster is as desired. */
+  readonly changes: readonly Change[];
+}
+
+/** Returns the steps from the observed to the desired app. It does no I/O. */
+export function plan(
+  observed: Observed,
+  desired: DesiredApp,
+  { watchMs, scheduler }: { readonly watchMs: number; readonly scheduler?: Scheduler | undefined },
+): Plan {
+  const {
+    workloads = [],
+    obsolete = [],
+    sidecars = [],
+    traffic = {},
+    unmanaged = [],
+    teardown,
+    record,
+  } = desired;
+  const { containers, leaving, failedJobs } = observed;
+  const names = new Names([...containers, ...leaving].map(({ node }) => node));
+  const planning = { desired, observed, scheduler, watchMs, names };
+  const differing = planChanges(workloads, obsolete, containers, failedJobs);
+  const main = [
+    ...planServices(differing, planning),
+    ...planSidecars(sidecars, observed),
+    ...planRestart(planning),
+    ...planTraffic(traffic),
+    ...unmanaged,
+  ];
+  if (teardown) return asPlan([planTeardown(teardown, main, scheduler)]);
+
+  const changing = workloads.filter((each) => differing.some((change) => isSameService(change, each)));
+  const changes = changesIn(main);
+  return asPlan([
+    ...(scheduler?.prepare() ?? []),
+    ...(record
+      ? [{ operations: [call('begin', () => record.begin(changes))], release: 'begin' as const }]
+      : []),
+    ...(changes.length > 0
+      ? [...preparation(main, changing, planning), ...main, ...volumeReport(planning)]
+      : main),
+    ...(record
+      ? [{ operations: [call('commit', (context) => record.commit(context))], release: 'commit' as const }]
+      : []),
+    ...(scheduler?.settle() ?? []),
+  ]);
+}
+
+const asPlan = (steps: readonly Step[]): Plan => ({ steps, changes: changesIn(steps) });
+const changesIn = (steps: readonly Step[]) => steps.flatMap(({ changes = [] }) => changes);
+
+/** Whatever can fail without touching a running container comes first. */
+function preparation(
+  main: readonly Step[],
+  changing: readonly Workload[],
+  { desired, observed, scheduler }: Planning,
+): Step[] {
+  const { whole, restart, balancers = [], volumes = [] } = desired;
+  const { create, start } = startedBy(main);
+  const specs = [...create, ...start].flatMap(({ spec }) => spec ?? []);
+  const needsIpv6 = specs.some(({ published }) => published && acceptsRemoteIpv6(published));
+  const needsNetwork = specs.length > 0 && !observed.network && !scheduler;
+  const operations = [
+    // No change may stop a database in the middle of an interrupted command's migration.
+    ...(whole || restart ? [call('finish jobs', finishJobs)] : []),
+    ...[...balancers, ...changing].flatMap((each) =>
+      each.imageId ? [] : [call('obtain image', (context) => context.imageOf(each))],
+    ),
+    // The containers that have the key may be gone by the time that another needs it.
+    ...(specs.length > 0 ? [call('read gossip key', async ({ keyFile }) => keyFile?.())] : []),
+    call('create volumes', ({ engine }) => all(volumes, (volume) => engine.volumes.ensure(volume))),
+    ...(needsIpv6 ? [call('create IPv6 network', ensureIpv6Network)] : []),
+    ...(needsNetwork ? [call('create network', createNetwork)] : []),
+  ];
+  const finished = observed.leaving.filter((each) => !isLive(each));
+  return [
+    { operations },
+    ...removal(finished, 'its job has finished'),
+    ...(scheduler?.deliver(changing) ?? []),
+  ];
+}
+
+/** `rollcall down` reports volumes itself, because it may delete them. */
+function volumeReport({ desired, observed }: Planning): Step[] {
+  const { workloads = [], obsolete = [], balancers, whole } = desired;
+  const keys = [...workloads.filter(({ role }) => role === 'backend'), ...(whole ? obsolete : [])];
+  const before = [
+    ...observed.containers.filter(({ role }) => balancers && role === 'balancer'),
+    ...keys.flatMap((key) => containersOf(key, observed.containers)),
+  ];
+  if (distinctVolumes(before).length === 0) return [];
+  const report = call('report volumes', async ({ read, progress }) =>
+    progress.print(keptVolumesText(unusedVolumes(before, (await read()).all))),
+  );
+  return [{ operations: [report] }];
+}

@@ -1,0 +1,26 @@
+import type { FoundContainer } from '../model/container.ts';
+import type { Step } from './steps.ts';
+import type { Strategy, Workload } from './workload.ts';
+
+/**
+ * Plans the part of a desired app that an engine places on its hosts by itself. A driver makes one from what it has
+ * observed, so the methods do no I/O. Everything that it does not take runs as on one host.
+ */
+export interface Scheduler {
+  owns(container: FoundContainer): boolean;
+  takes(workload: Workload): boolean;
+  /** Runs first, and creates the cluster's network. */
+  prepare(): Step[];
+  /** Runs when all images are on the cluster's engine, and before any container changes. */
+  deliver(changing: readonly Workload[]): Step[];
+  /** Changes the balancers, and announces that. */
+  balancers(): Step[];
+  update(workloads: readonly Workload[]): Step[];
+  restart(containers: readonly FoundContainer[], strategy: Strategy): Step[];
+  /** Returns no step for a service that it does not run. */
+  remove(service: string): Step[];
+  /** Runs after the release is committed. */
+  settle(): Step[];
+  /** The steps before and after the removal of a cluster's other containers. */
+  teardown(keepsCertificates: boolean): { readonly first: Step[]; readonly last: Step[] };
+}

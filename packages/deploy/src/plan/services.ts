@@ -1,0 +1,163 @@
+/** Plans the changes of the balancers and the services, in their order. */
+
+import { forgetService } from '../execute/forget-service.ts';
+import { runHook } from '../execute/job.ts';
+import { disconnectApps } from '../execute/networks.ts';
+import { liveBalancers } from '../model/container.ts';
+import type { Names } from '../model/names.ts';
+import { servesNames } from '../model/service-names.ts';
+import { untilAllReady } from '../readiness/wait.ts';
+import { planBalancers } from './balancers.ts';
+import { asOneBatch, canShare } from './batches.ts';
+import type { ServiceChange } from './changes.ts';
+import type { DesiredApp } from './desired.ts';
+import { planNodes } from './nodes.ts';
+import type { Observed } from './observe.ts';
+import { planPlain } from './plain.ts';
+import { replacement } from './replacement.ts';
+import type { Scheduler } from './scheduler.ts';
+import { type ChangeStage, planStages, type Stage } from './stages.ts';
+import { announced, call, namesOf, type Part, removal, type Step, startedBy } from './steps.ts';
+import { blocks, routeHolders } from './succession.ts';
+import { containersOf, isSameService, type ServiceKey, type Workload } from './workload.ts';
+
+/** What all parts of one plan share. */
+export interface Planning {
+  readonly desired: DesiredApp;
+  readonly observed: Observed;
+  readonly scheduler: Scheduler | undefined;
+  readonly watchMs: number;
+  readonly names: Names;
+}
+
+export function planServices(changes: readonly ServiceChange[], planning: Planning): Step[] {
+  const { desired, observed } = planning;
+  const { workloads = [], whole } = desired;
+  const removals = new Set(changes.filter(({ action }) => action === 'remove'));
+  // A balancer from `rollcall up` does not serve the names that hooks and dependencies use.
+  const hasBalancer = liveBalancers(observed.containers).some(({ spec }) => spec && servesNames(spec.env));
+  const stages: Stage[] = whole
+    ? planStages(workloads, changes, { hasBalancer, runsHooks: whole === 'deploy' })
+    : [
+        {
+          workloads: workloads.filter((each) => changes.some((change) => isSameService(change, each))),
+          balancers: true,
+        },
+      ];
+
+  let unchanged = observed.containers;
+  const steps = stages.flatMap((stage): Step[] => {
+    if ('hookOf' in stage) return [hookStep(stage.hookOf)];
+    const blocking = [...removals].filter(
+      (key) =>
+        stage.workloads.some((each) => blocks(containersOf(key, observed.containers), each)) &&
+        removals.delete(key),
+    );
+    const making = blocking.flatMap((each) => removeService(each, 'replaced', planning));
+    const awaitingRoutes = stage.workloads.flatMap((each) =>
+      whole && routeHolders(each, unchanged).length > 0 ? [each.service] : [],
+    );
+    unchanged = unchanged.filter((each) => !stage.workloads.some(({ service }) => service === each.service));
+    return [...making, ...planStage(stage, changes, planning).map((step) => ({ ...step, awaitingRoutes }))];
+  });
+  return [...steps, ...[...removals].flatMap((each) => removeService(each, 'service removed', planning))];
+}
+
+/** Plain containers are ready before any node changes. */
+function planStage(stage: ChangeStage, changes: readonly ServiceChange[], planning: Planning): Step[] {
+  const { desired, observed, scheduler, names, watchMs } = planning;
+  const changesOf = (keys: readonly ServiceKey[]) =>
+    changes.filter((change) => keys.some((key) => isSameService(change, key)));
+  const own = (key: ServiceKey) =>
+    containersOf(key, observed.containers).filter((each) => !scheduler?.owns(each));
+
+  const plain = stage.workloads.filter(({ role }) => role === 'plain');
+  const branches = plain.map((each) => planPlain(each, own(each), names, mustBeHealthy(each, desired)));
+  const nodes = stage.workloads.filter(({ role }) => role === 'backend');
+  const scheduled = nodes.filter((each) => scheduler?.takes(each));
+  const local = nodes.filter((each) => !scheduled.includes(each));
+  const balancers =
+    stage.balancers && desired.balancers && !scheduler ? [planBalancers(desired.balancers, observed)] : [];
+  const services = local.map((each) => planNodes(each, own(each), names, observed));
+
+  const parts = [...balancers, ...services];
+  const shared = services.filter(({ batches }) => desired.whole && canShare(batches));
+  const steps: Step[] = [
+    ...((stage.balancers && scheduler?.balancers()) || []),
+    ...(plain.length > 0
+      ? [{ changes: changesOf(plain), operations: [{ do: 'together', branches } as const] }]
+      : []),
+    ...parts.flatMap(({ before }) => before),
+    ...startTogether(parts),
+    ...balancers.flatMap(({ after }) => after),
+    ...(nodes.length > 0 ? [{ changes: changesOf(nodes), operations: [] }] : []),
+    ...replacement(asOneBatch(shared.flatMap(({ batches }) => batches)), watchMs),
+    ...services.flatMap((part) => [
+      ...replacement(shared.includes(part) ? [] : part.batches, watchMs),
+      ...part.after,
+    ]),
+    // A service moves between the scheduler and ordinary containers once it serves in its new form.
+    ...local.flatMap(({ service }) => scheduler?.remove(service) ?? []),
+    ...(scheduled.length > 0 ? (scheduler?.update(scheduled) ?? []) : []),
+    ...removal(scheduled.flatMap(own), 'replaced by tasks'),
+  ];
+  // Nodes that already exist may not be ready.
+  const isResumed = desired.whole && changesOf(stage.workloads).some(({ action }) => action === 'start');
+  if (!isResumed && !desired.awaitsAll) return steps;
+  const awaited = (isResumed ? nodes : (desired.workloads ?? [])).map(({ service }) => service);
+  const ready = namesOf(startedBy(steps));
+  return [...steps, { operations: [call('await all', (context) => untilAllReady(awaited, ready, context))] }];
+}
+
+function startTogether(parts: readonly Part[]): Step[] {
+  const starting = {
+    create: parts.flatMap(({ create }) => create),
+    start: parts.flatMap(({ start }) => start),
+  };
+  const nodes = namesOf(starting);
+  if (nodes.length === 0) return [];
+  return [
+    {
+      changes: parts.flatMap(({ changes = [] }) => changes),
+      operations: [
+        { do: 'start', ...starting },
+        { do: 'await', nodes, keeps: true },
+      ],
+      always: parts.flatMap(({ always = [] }) => always),
+    },
+  ];
+}
+
+function mustBeHealthy({ service }: Workload, { workloads = [] }: DesiredApp): boolean {
+  return workloads.some(({ dependsOn }) =>
+    dependsOn.some((each) => each.service === service && each.mustBeHealthy),
+  );
+}
+
+function hookStep(workload: Workload): Step {
+  return {
+    changes: [{ kind: 'other', action: 'run', subject: workload.service, details: ['before-deploy'] }],
+    operations: [call('before-deploy', (context) => runHook(workload, context))],
+  };
+}
+
+/** Drains and removes the containers of a service, including its sidecars, and releases its routes. */
+function removeService(
+  change: ServiceChange,
+  why: 'replaced' | 'service removed',
+  { observed, scheduler, names }: Planning,
+): Step[] {
+  const { service, role } = change;
+  const containers = observed.containers.filter(
+    (each) => each.service === service && each.role === role && !scheduler?.owns(each),
+  );
+  if (why === 'replaced') names.release(containers);
+  const removing: Step[] =
+    why === 'replaced' ? [{ operations: [{ do: 'remove', containers, why }] }] : removal(containers, why);
+  if (role === 'plain') return announced([change], removing);
+  const operations = [
+    call('disconnect apps', (context) => disconnectApps(containers, context)),
+    call('release routes', (context) => forgetService(service, context)),
+  ];
+  return announced([change], [...(scheduler?.remove(service) ?? []), ...removing, { operations }]);
+}

@@ -1,0 +1,117 @@
+/** Plans the return of a cluster to a release. */
+
+import type { Cluster } from '../cluster/cluster.ts';
+import { halfReplaced } from '../cluster/overview/unfinished.ts';
+import { pendingRelease } from '../cluster/pending.ts';
+import type { FoundContainer } from '../model/container.ts';
+import { volumeSource } from '../model/mounts.ts';
+import { countOf, isDeployed, planChanges, type ServiceChange } from '../plan/changes.ts';
+import type { DesiredApp } from '../plan/desired.ts';
+import { rejectHandovers } from '../plan/succession.ts';
+import {
+  containersOf,
+  isSameService,
+  type ServiceKey,
+  serviceContainers,
+  serviceKeys,
+  type Workload,
+} from '../plan/workload.ts';
+import { type Release, type ReleasedService, releasedContainers } from './release.ts';
+import { releasedImage, runsReleasedImage } from './released-image.ts';
+
+/** It has no order, because an earlier release cannot vouch that the running one tolerates a second writer. */
+const STRATEGY = { batches: 'all' } as const;
+
+export interface Restoration extends DesiredApp {
+  readonly workloads: readonly Workload[];
+  readonly obsolete: readonly ServiceKey[];
+  /** The services that need more than a start. */
+  readonly differing: readonly ServiceKey[];
+  /** Explains each plain container that stays as it is. */
+  readonly notes: readonly string[];
+}
+
+/**
+ * The number of nodes is not part of a release, so each service keeps its own. A plain container with data is never
+ * removed or given another image: an older database may not be able to read what a newer one has written.
+ *
+ * @param counts the containers that determine the number of nodes
+ * @throws CliError `IMAGE_ABSENT`, `VOLUME_IN_USE`
+ */
+export async function planRestoration(
+  release: Release,
+  cluster: Cluster,
+  counts: readonly FoundContainer[] = serviceContainers(cluster),
+): Promise<Restoration> {
+  const containers = releasedContainers(serviceContainers(cluster));
+  // A successor that never started has written nothing.
+  const stateful = containers.filter(
+    ({ role, state, mounts }) =>
+      role === 'plain' && state !== 'created' && mounts.some(({ isWritable }) => isWritable),
+  );
+  const kept = new Set(stateful);
+  const workloads: Workload[] = [];
+  for (const released of release.services) {
+    const holders = stateful.filter((container) => holdsDataOf(container, released));
+    const isSameImage = await Promise.all(holders.map((each) => runsReleasedImage(each, released, cluster)));
+    if (isSameImage.includes(false)) continue;
+    for (const holder of holders) kept.delete(holder);
+    const existing = containersOf(released, counts);
+    const count = existing.length > 0 ? countOf(existing) : released.count;
+    const { dependsOn = [] } = released;
+    workloads.push({
+      ...(await releasedImage(released, release, containers, cluster)),
+      count,
+      dependsOn,
+      strategy: STRATEGY,
+    });
+  }
+  rejectHandovers(workloads, containers);
+  const staying = serviceKeys([...kept]);
+  const obsolete = serviceKeys(containers).filter(
+    (key) => ![...workloads, ...staying].some((each) => isSameService(each, key)),
+  );
+  const changes = planChanges(workloads, obsolete, containers);
+  return {
+    workloads: workloads.map((workload) => awaitingOnlyChanges(workload, changes)),
+    obsolete,
+    differing: changes.filter(({ action }) => action !== 'start'),
+    secrets: new Map(
+      Object.entries(release.secrets).map(([version, text]) => [version, Buffer.from(text, 'base64')]),
+    ),
+    whole: 'rollback',
+    notes: staying
+      .filter((key) => !workloads.some((each) => isSameService(each, key)))
+      .map(
+        ({ service }) =>
+          `${service} has data, so it is not rolled back, although its image is not part of release ${release.number}.`,
+      ),
+  };
+}
+
+/** The release that is being replaced may be why a database is unhealthy, so a rollback does not wait for that. */
+function awaitingOnlyChanges(workload: Workload, changes: readonly ServiceChange[]): Workload {
+  const dependsOn = workload.dependsOn.map(({ service, mustBeHealthy }) => ({
+    service,
+    mustBeHealthy: mustBeHealthy && changes.some((each) => each.service === service && isDeployed(each)),
+  }));
+  return { ...workload, dependsOn };
+}
+
+/** The service may have been renamed since. */
+function holdsDataOf({ service, mounts }: FoundContainer, released: ReleasedService): boolean {
+  if (service === released.service) return true;
+  const sources = Object.values(released.spec.volumes ?? {}).map(volumeSource);
+  return (
+    released.role === 'plain' &&
+    mounts.some(({ source, isWritable }) => isWritable && sources.includes(source))
+  );
+}
+
+/** If an interrupted command has left the cluster in another state, the current release is the one to return to. */
+export async function defaultRelease(current: Release, cluster: Cluster): Promise<number | undefined> {
+  if (pendingRelease(cluster) === current.number || halfReplaced(cluster).length > 0) return current.number;
+  // Earlier versions do not mark all their changes.
+  const { differing } = await planRestoration(current, cluster);
+  return differing.length === 0 ? current.previous : current.number;
+}

@@ -1,0 +1,126 @@
+/** The parts of the create options through which clients reach a balancer. */
+import {
+  addressOf,
+  balancerName,
+  boundAddresses,
+  CLUSTER_LABEL,
+  type DesiredContainer,
+  DNS_PORT,
+  type Environment,
+  HELD_PORTS_LABEL,
+  HOLDER_SOCKETS,
+  type HostPort,
+  type ImageConfig,
+  ownsPortHolders,
+  PORT_LABEL,
+  type Published,
+  portHolderName,
+  STAND_IN,
+  socketsVolume,
+  statsAddress,
+  supportsPortHolders,
+} from '@rollcall/deploy';
+import { type LogConfig, logConfig } from './log-config.ts';
+import { publicWebPort, publishedPortsVariable } from './service-names.ts';
+
+const HTTPS_PORT = '443/tcp';
+const HTTP3_PORT = '443/udp';
+const STATS_PORT = '1936/tcp';
+/** No app is expected on this port, in case a holder gets the address of a node that was just removed. */
+const HOLDER_PORT = 7848;
+/** SELinux only lets containers with the same level connect to each other's Unix sockets. Other hosts ignore this. */
+const SHARED_LEVEL = ['label=level:s0:c737,c738'];
+
+/** Maps container ports, such as `443/tcp`, to ports of the host. */
+type Ports = Readonly<Record<string, HostPort>>;
+
+/** Whether the balancers serve DNS-01 challenges, which requires the host's port 53. */
+export function servesDns(env: Environment): boolean {
+  return isOn(env['ROLLCALL_ACME_DNS']);
+}
+
+function isOn(value: string | undefined): boolean {
+  return value?.trim().toLowerCase() === 'on';
+}
+
+/** The ports that a container publishes itself, and what it needs to use port holders. Only balancers have any. */
+export function portOptions(cluster: string, container: DesiredContainer, image: ImageConfig) {
+  const { env, published, sharedPorts } = container.spec;
+  const tcp = published ? { ...clientPorts(published, env), ...statsPort(published) } : {};
+  const isOwner = supportsPortHolders(image) && ownsPortHolders(container);
+  const shared = supportsPortHolders(image) && sharedPorts ? clientPorts(sharedPorts, env) : {};
+  const held = Object.entries(isOwner ? tcp : shared);
+  const unshareable = published ? unshareablePorts(published, container) : {};
+  const own = { ...(!isOwner && tcp), ...(container.node !== STAND_IN && unshareable) };
+  const heldPorts = held.map(([target, port]) => `${Number.parseInt(target, 10)}=${addressOf(port)}`);
+  return {
+    bindings: bindings(own),
+    variables: {
+      ...publishedPortsVariable(env, Object.keys({ ...tcp, ...shared, ...unshareable })),
+      ...(held.length > 0 && { ROLLCALL_HELD_PORTS: heldPorts.join(',') }),
+    },
+    labels:
+      held.length > 0 && isOwner ? { [HELD_PORTS_LABEL]: Object.values(tcp).map(addressOf).join(',') } : {},
+    volumes: held.length > 0 ? [socketsMount(cluster)] : [],
+    hostOptions: held.length > 0 ? { SecurityOpt: SHARED_LEVEL } : {},
+  };
+}
+
+/** The Engine API's options for a port holder, without its image. */
+export function portHolderOptions(cluster: string, port: HostPort, log: LogConfig) {
+  const target = `${HOLDER_PORT}/tcp`;
+  return {
+    name: portHolderName(cluster, port),
+    Entrypoint: ['/opt/rollcall/bin/hold-port', String(HOLDER_PORT), `${HOLDER_SOCKETS}/${addressOf(port)}`],
+    Cmd: [],
+    Labels: { [CLUSTER_LABEL]: cluster, [PORT_LABEL]: addressOf(port) },
+    Healthcheck: { Test: ['NONE'] },
+    ExposedPorts: { [target]: {} },
+    HostConfig: {
+      NetworkMode: cluster,
+      PortBindings: bindings({ [target]: port }),
+      RestartPolicy: { Name: 'unless-stopped' },
+      Binds: [socketsMount(cluster)],
+      LogConfig: logConfig(log),
+      CapDrop: ['ALL'],
+      SecurityOpt: SHARED_LEVEL,
+    },
+  };
+}
+
+function socketsMount(cluster: string): string {
+  return `${socketsVolume(cluster)}:${HOLDER_SOCKETS}`;
+}
+
+function clientPorts({ bind: address, http, https, tcp = {} }: Published, env: Environment): Ports {
+  return {
+    ...Object.fromEntries(Object.entries(tcp).map(([target, port]) => [`${target}/tcp`, { address, port }])),
+    [publicWebPort(env)]: { address, port: http },
+    ...(https !== undefined && { [HTTPS_PORT]: { address, port: https } }),
+  };
+}
+
+function statsPort(published: Published): Ports {
+  return { [STATS_PORT]: { address: statsAddress(published), port: published.stats } };
+}
+
+/** Two balancers cannot share the state of a UDP flow. Only the first gets port 53, which cannot be remapped. */
+function unshareablePorts(
+  { bind: address, https }: Published,
+  { node, spec: { env } }: DesiredContainer,
+): Ports {
+  const dns = { address, port: DNS_PORT };
+  return {
+    ...(https !== undefined && isOn(env['ROLLCALL_QUIC']) && { [HTTP3_PORT]: { address, port: https } }),
+    ...(node === balancerName(0) && servesDns(env) && { '53/udp': dns, '53/tcp': dns }),
+  };
+}
+
+function bindings(ports: Ports) {
+  return Object.fromEntries(
+    Object.entries(ports).map(([target, { address, port }]) => [
+      target,
+      boundAddresses(address).map((HostIp) => ({ HostIp, HostPort: String(port) })),
+    ]),
+  );
+}

@@ -1,0 +1,64 @@
+import {
+  type AttachedProcess,
+  type Cluster,
+  createContext,
+  type DesiredContainer,
+  type Driver,
+  type Engine,
+  type ExecOptions,
+  type FoundContainer,
+  type LogOptions,
+  type Overview,
+  readCluster,
+  readerWithUnmanagedNodes,
+  readOverview,
+  type Session,
+  type TemplateContainer,
+  withUnmanagedNodes,
+} from '@rollcall/deploy';
+import type { ImageHost } from '../images/obtain.ts';
+import { requireImage, requireNodeImage } from '../images/require-image.ts';
+import { nodeImage } from '../images/wrap/node-image.ts';
+import { startExec, startOneOff } from './one-off.ts';
+
+/** Runs a cluster on one engine. */
+export class DockerDriver implements Driver {
+  readonly #cluster: Pick<Cluster, 'name' | 'engine'>;
+  readonly #hasAppFile: boolean;
+  readonly #session: Session & ImageHost;
+  readonly #readAll: () => Promise<Cluster>;
+
+  constructor(engine: Engine, name: string, session: Session & ImageHost, { hasAppFile = false } = {}) {
+    this.#cluster = { name, engine };
+    this.#hasAppFile = hasAppFile;
+    this.#session = session;
+    this.#readAll = readerWithUnmanagedNodes(this.#cluster);
+  }
+
+  async read(): Promise<Cluster> {
+    return { ...(await readCluster(this.#cluster)), hasAppFile: this.#hasAppFile };
+  }
+
+  async imageFor({ role, spec }: Pick<DesiredContainer, 'role' | 'spec'>): Promise<string> {
+    const { engine } = this.#cluster;
+    if (role === 'plain') return await requireImage(engine, spec.image, this.#session);
+    if (role === 'balancer' || spec.app) return await requireNodeImage(engine, spec.image, this.#session);
+    return await nodeImage(engine, spec, this.#session);
+  }
+
+  async run(template: TemplateContainer, options: ExecOptions, current: Cluster): Promise<AttachedProcess> {
+    return await startOneOff(template, options, createContext(this, current, this.#session));
+  }
+
+  async exec(container: FoundContainer, options: ExecOptions): Promise<AttachedProcess> {
+    return await startExec(container, options, this.#cluster.engine);
+  }
+
+  async status(current?: Cluster): Promise<Overview> {
+    return await readOverview(await (current ? withUnmanagedNodes(current) : this.#readAll()));
+  }
+
+  logs({ id }: FoundContainer, options: LogOptions): AsyncIterable<string> {
+    return this.#cluster.engine.logs(id, options);
+  }
+}

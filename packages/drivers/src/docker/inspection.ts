@@ -1,0 +1,97 @@
+/** Parses the Engine API's container summaries and inspection results. */
+
+import {
+  type ContainerHealth,
+  type ContainerLife,
+  type ContainerState,
+  type EngineContainer,
+  isAnonymous,
+  isRuntimeVolume,
+  type Mount,
+  mountPath,
+  ONE_OFF_LABEL,
+} from '@rollcall/deploy';
+import type Dockerode from 'dockerode';
+
+type Inspected = Dockerode.ContainerInspectInfo;
+
+/** Docker's default for a HEALTHCHECK. */
+const HEALTH_TIMEOUT_MS = 30_000;
+
+export function asContainer(summary: Dockerode.ContainerInfo): EngineContainer {
+  const ports = summary.Ports ?? [];
+  return {
+    id: summary.Id,
+    name: (summary.Names[0] ?? summary.Id).replace(/^\//, ''),
+    imageId: summary.ImageID,
+    image: summary.Image,
+    labels: summary.Labels ?? {},
+    state: summary.State as ContainerState,
+    createdAt: new Date(summary.Created * 1000),
+    networks: Object.keys(summary.NetworkSettings?.Networks ?? {}),
+    published: ports.flatMap(({ IP, PublicPort, Type }) =>
+      PublicPort !== undefined && Type === 'tcp' ? [{ bind: IP ?? '0.0.0.0', port: PublicPort }] : [],
+    ),
+    mounts: mountsOf(summary).filter((mount) => !isRuntimeVolume(mount)),
+  };
+}
+
+export function asLife({ Created, State, RestartCount }: Inspected): ContainerLife {
+  return {
+    state: State.Status as ContainerState,
+    createdAt: new Date(Created),
+    exitCode: State.ExitCode,
+    outOfMemory: State.OOMKilled,
+    ...(State.Error && { startError: State.Error }),
+    restarts: RestartCount,
+    startedAt: asDate(State.StartedAt),
+    endedAt: asDate(State.FinishedAt),
+  };
+}
+
+/** Undefined for a container without a health check. */
+export function asHealth({ Config, State }: Inspected): ContainerHealth | undefined {
+  const { Healthcheck, Shell } = Config as { Healthcheck?: Dockerode.HealthConfig; Shell?: string[] };
+  const [kind, ...words] = Healthcheck?.Test ?? [];
+  if (kind !== 'CMD' && kind !== 'CMD-SHELL') return undefined;
+  const status = State.Health?.Status;
+  return {
+    status: status === 'healthy' || status === 'unhealthy' ? status : 'starting',
+    command: kind === 'CMD' ? words : [...(Shell ?? ['/bin/sh', '-c']), ...words],
+    timeoutMs: Healthcheck?.Timeout ? Healthcheck.Timeout / 1e6 : HEALTH_TIMEOUT_MS,
+  };
+}
+
+/**
+ * The names of the volumes that cannot hold an app's data, and so are removed with their container: Rollcall's own,
+ * and the anonymous ones that were created for a one-off container or for one that has never run.
+ */
+export function disposableVolumes(container: Inspected): string[] {
+  const { Binds, Mounts } = container.HostConfig;
+  const namedByCreator = [
+    ...(Binds ?? []).map((bind) => bind.split(':')[0]),
+    ...(Mounts ?? []).map(({ Source }) => Source),
+  ];
+  const hasRun = asDate(container.State.StartedAt) !== undefined;
+  const isTemporary = !hasRun || container.Config.Labels?.[ONE_OFF_LABEL] !== undefined;
+  const isUnused = (mount: Mount) =>
+    isTemporary && isAnonymous(mount) && !namedByCreator.includes(mount.source);
+  return mountsOf(container)
+    .filter((mount) => isRuntimeVolume(mount) || isUnused(mount))
+    .map(({ source }) => source);
+}
+
+function mountsOf({ Mounts }: Dockerode.ContainerInfo | Inspected): Mount[] {
+  return (Mounts ?? []).flatMap(({ Type, Name = '', Source, Destination, RW }): Mount[] => {
+    if (Type !== 'volume' && Type !== 'bind') return [];
+    return [
+      { type: Type, source: Type === 'volume' ? Name : Source, path: mountPath(Destination), isWritable: RW },
+    ];
+  });
+}
+
+/** The engine reports the year 1 for an event that has not happened yet. */
+function asDate(text: string): Date | undefined {
+  const date = new Date(text);
+  return date.getTime() > 0 ? date : undefined;
+}

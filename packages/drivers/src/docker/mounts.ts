@@ -1,0 +1,30 @@
+import { posix } from 'node:path';
+import { KEY_DIRECTORY, type RunSettings, SECRETS_DIRECTORY, volumeTarget } from '@rollcall/deploy';
+
+/**
+ * The Engine API's mounts of a container.
+ *
+ * @param volumes as SOURCE:PATH:OPTIONS, or PATH alone for an anonymous one
+ * @param writableDirectories those that the node's own processes write to
+ */
+export function mounts(
+  volumes: readonly string[],
+  { readOnly, tmpfs = {}, secrets }: RunSettings,
+  writableDirectories: readonly string[],
+) {
+  const targets = volumes.map(volumeTarget);
+  const isFree = (path: string) => !targets.includes(path);
+  const ownTmpfs = readOnly ? writableDirectories.filter(isFree) : [];
+  const Tmpfs = { ...Object.fromEntries(ownTmpfs.map((path) => [path, 'mode=1777'])), ...tmpfs };
+  // The key and the secrets are copied in before the start. Docker rejects that for a read-only root, and a tmpfs would
+  // hide them, so they need volumes there.
+  const ownVolumes = [KEY_DIRECTORY, ...(secrets ? [SECRETS_DIRECTORY] : [])]
+    .filter(isFree)
+    .filter((path) => readOnly || posix.dirname(path) in Tmpfs);
+  const anonymous = volumes.filter((volume) => volumeTarget(volume) === volume);
+  return {
+    Volumes: Object.fromEntries([...anonymous, ...ownVolumes].map((path) => [path, {}])),
+    Binds: volumes.filter((volume) => !anonymous.includes(volume)),
+    Tmpfs,
+  };
+}

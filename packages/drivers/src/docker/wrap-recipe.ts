@@ -1,0 +1,75 @@
+import {
+  commandOf,
+  ENTRYPOINT_LABEL,
+  entrypointOf,
+  HEALTH_FILE,
+  healthText,
+  type LocalImage,
+  type Recipe,
+} from '@rollcall/deploy';
+
+/** The node reads the app's configuration here: see @rollcall/app-handler and its s6 service `app`. */
+const COMMAND = 'opt/rollcall/app/command';
+const ENTRYPOINT = 'opt/rollcall/app/entrypoint';
+const STOP_SIGNAL = 'opt/rollcall/scandir/app/down-signal';
+
+/** Stands for the original image in a recipe. The build replaces it with a temporary tag. */
+export const ORIGINAL_TAG = 'rollcall-finished';
+
+/** The port that an app listens on, or `none` for a worker. */
+export type AppPort = number | 'none';
+
+/**
+ * Returns a build that adds the runtime to an image and starts the app as the original does.
+ *
+ * It has no RUN step, because the image may not contain a shell.
+ *
+ * @param port the app's port; undefined if each container sets it
+ */
+export function createRecipe({ id, config }: LocalImage, runtime: string, port: AppPort | undefined): Recipe {
+  const health = healthText(config.Healthcheck, config.Shell);
+  const files = new Map([
+    [`app/${COMMAND}`, nulTerminated(commandOf(config))],
+    [`app/${ENTRYPOINT}`, nulTerminated(entrypointOf(config))],
+    ...(config.StopSignal ? [[`app/${STOP_SIGNAL}`, `${signalForS6(config.StopSignal)}\n`] as const] : []),
+    ...(health ? [[`app/${HEALTH_FILE}`, health] as const] : []),
+  ]);
+  const dockerfile = [
+    `FROM ${runtime} AS runtime`,
+    `FROM ${ORIGINAL_TAG}`,
+    // The runtime's /init is not copied, because the image may have its own.
+    'COPY --from=runtime /opt/ /opt/',
+    'COPY --from=runtime /run/ /run/',
+    'COPY --from=runtime /var/log/ /var/log/',
+    'COPY app/ /',
+    ...(port === undefined ? [] : [`ENV ROLLCALL_PORT=${port}`]),
+    // Encoded, because a Dockerfile interprets quotes, backslashes and dollar signs.
+    `LABEL ${ENTRYPOINT_LABEL}="${encodeURIComponent(JSON.stringify(entrypointOf(config)))}"`,
+    // This signal is for the container. The app receives the original image's.
+    'STOPSIGNAL SIGTERM',
+    'HEALTHCHECK --interval=30s --timeout=4s --retries=2 CMD ["/opt/rollcall/healthcheck"]',
+    'ENTRYPOINT ["/opt/rollcall/init"]',
+    'CMD []',
+  ];
+  return { finishedId: id, dockerfile: `${dockerfile.join('\n')}\n`, files };
+}
+
+function nulTerminated(words: readonly string[]): string {
+  return words.map((word) => `${word}\0`).join('');
+}
+
+/** The first real-time signal that a program can use. glibc and musl reserve some below it. */
+const SIGRTMIN = 34;
+
+/**
+ * Docker accepts signal names in any case and with or without SIG, numbers, and real-time offsets. s6 accepts only SIG
+ * names and numbers.
+ */
+function signalForS6(given: string): string {
+  const name = given.toUpperCase().replace(/^SIG/, '');
+  if (/^\d+$/.test(name)) return name;
+  const [, from, distance = '0'] = /^RT(MIN|MAX)(?:[+-](\d+))?$/.exec(name) ?? [];
+  if (from === 'MIN') return String(SIGRTMIN + Number(distance));
+  if (from === 'MAX') return String(64 - Number(distance));
+  return `SIG${name}`;
+}

@@ -1,0 +1,217 @@
+import { createHash } from 'node:crypto';
+import {
+  CliError,
+  commandLine,
+  commandOf,
+  type Engine,
+  type Environment,
+  exposedPorts,
+  type ImageContent,
+  isWrapped,
+  type ListedImage,
+  type LocalImage,
+  MADE_FROM,
+  msg,
+  NO_PORT,
+  parseWrapLabel,
+  type Spec,
+  serviceFlag,
+  type Text,
+  variablesOf,
+  type WrapLabel,
+  wrapLabels,
+} from '@rollcall/deploy';
+import { RUNTIME_IMAGE } from '../../docker/docker-images.ts';
+import { type AppPort, createRecipe } from '../../docker/wrap-recipe.ts';
+import { DEFERRED_IMAGE, defer, type ImageHost } from '../obtain.ts';
+import { requireImage } from '../require-image.ts';
+import { architectureWarning } from './architecture.ts';
+import { chooseTag } from './wrap-tag.ts';
+
+export { MADE_FROM, RUNTIME_IMAGE };
+
+const PORT = 'ROLLCALL_PORT';
+
+/** Wraps run one after the other: services that share an image would otherwise take its tag from each other. */
+const lastWraps = new WeakMap<Engine, Promise<Wrapped>>();
+
+export interface WrapOptions {
+  /** The app's port, or `none`. Without it, the image must specify the port. */
+  readonly port?: AppPort | undefined;
+  /** The name of the new image. */
+  readonly tag?: string | undefined;
+  /** Set by `up` and `deploy`, where the user did not request the image. */
+  readonly isAutomatic?: boolean;
+  /** Returns a command that sets the port, for an error message. */
+  readonly commandFor: (port: AppPort) => Text;
+  readonly host: ImageHost;
+}
+
+export interface Wrapped {
+  readonly id: string;
+  readonly tag: string;
+  /** The image already existed. */
+  readonly isReused: boolean;
+}
+
+/**
+ * Returns the ID of the image to create nodes from: the named image, or its wrapped version if it lacks the runtime.
+ *
+ * @param spec the spec of the nodes
+ * @throws CliError `IMAGE_ABSENT`, `IMAGE_UNFIT`
+ */
+export async function nodeImage(
+  engine: Engine,
+  { image, env, service }: Pick<Spec, 'image' | 'env' | 'service'>,
+  host: ImageHost,
+): Promise<string> {
+  const id = await requireImage(engine, image, host);
+  if (id === DEFERRED_IMAGE) return id;
+  if (await engine.hasRuntime(image)) {
+    const current = (await rewrapIfStale(engine, image, host)) ?? id;
+    if (await mayHaveForeignRuntime(engine, current)) {
+      host.progress.warn(
+        `${image} may contain a runtime from Docker Hub, because a version before 0.2.0 wrapped it. ` +
+          'Deploy the original image, or wrap that again.',
+      );
+    }
+    return current;
+  }
+  const wrapped = await wrap(engine, image, {
+    commandFor: (port) => commandLine(`up${serviceFlag(service)} --image ${image} -e ${PORT}=${port}`),
+    port: configuredPort(env),
+    isAutomatic: true,
+    host,
+  });
+  if (!wrapped.isReused) host.progress.print(`  added the Rollcall runtime to ${image} as ${wrapped.tag}\n`);
+  return wrapped.id;
+}
+
+/** Whether an image, or one that it is built on, was wrapped without `WrapLabel.hasLocalRuntime`. */
+export async function mayHaveForeignRuntime(engine: Engine, image: string): Promise<boolean> {
+  const labels = (await engine.finishedImage(image))?.config.Labels;
+  return labels?.[MADE_FROM] !== undefined && !parseWrapLabel(labels)?.hasLocalRuntime;
+}
+
+/**
+ * Adds the runtime to an image. An identical earlier result is reused.
+ *
+ * @throws CliError `IMAGE_ABSENT`, `IMAGE_UNFIT`, `NAME_TAKEN`
+ */
+export async function wrap(engine: Engine, name: string, options: WrapOptions): Promise<Wrapped> {
+  const next = () => wrapNow(engine, name, options);
+  const wrapping = lastWraps.get(engine)?.then(next, next) ?? next();
+  lastWraps.set(engine, wrapping);
+  return await wrapping;
+}
+
+async function wrapNow(engine: Engine, name: string, options: WrapOptions): Promise<Wrapped> {
+  // `nodeImage` has just done this.
+  if (!options.isAutomatic) await requireImage(engine, name, options.host);
+  const runtimeId = await requireImage(engine, RUNTIME_IMAGE, options.host);
+  // A dry run plans with the original, which has the same volumes and variables.
+  const original = { id: name, tag: name, isReused: true };
+  const isDeferred = () => defer(name, `add the Rollcall runtime to ${name}`, options.host);
+  if (runtimeId === DEFERRED_IMAGE && isDeferred()) return original;
+  const [image, content, runtime, listed] = await Promise.all([
+    engine.finishedImage(name),
+    requireContent(engine, name),
+    requireContent(engine, RUNTIME_IMAGE),
+    engine.images(),
+  ]);
+  if (!image)
+    throw new CliError('IMAGE_ABSENT', `the image "${name}" was removed while this command was running`);
+  if (commandOf(image.config).length === 0) {
+    throw new CliError('IMAGE_UNFIT', `the image "${name}" has no command`, {
+      advice: 'Add an ENTRYPOINT or a CMD to its Dockerfile.',
+    });
+  }
+  const recipe = createRecipe(image, RUNTIME_IMAGE, resolvePort(image, name, options));
+  const warning = architectureWarning(name, content, runtime, await engine.architecture());
+  if (warning !== undefined) options.host.progress.warn(warning);
+  const inputs = createHash('sha256')
+    .update(JSON.stringify([content.digest, runtime.digest, recipe.dockerfile, [...recipe.files]]))
+    .digest('hex');
+  const { tag, isAutomatic } = await chooseTag(engine, name, content, options);
+  const label = { finishedId: image.id, runtimeId, dockerfile: recipe.dockerfile, tag, inputs, isAutomatic };
+  const existing = await findWrapped(engine, listed, label);
+  if (existing !== undefined) {
+    if (!options.host.deferredImages && (await engine.imageId(tag)) !== existing)
+      await engine.tagImage(existing, tag);
+    return { id: existing, tag, isReused: true };
+  }
+  if (isDeferred()) return original;
+  const id = await engine.buildImage(
+    tag,
+    recipe,
+    wrapLabels({ ...label, source: name, content: content.digest, hasLocalRuntime: true }),
+  );
+  return { id, tag, isReused: false };
+}
+
+async function requireContent(engine: Engine, name: string): Promise<ImageContent> {
+  const content = await engine.imageContent(name);
+  if (content) return content;
+  throw new CliError('IMAGE_ABSENT', `the image "${name}" was removed while this command was running`);
+}
+
+/** The ID of an image with the same inputs. Its tag may have moved to one that was wrapped with another port. */
+async function findWrapped(
+  engine: Engine,
+  images: readonly ListedImage[],
+  wanted: WrapLabel,
+): Promise<string | undefined> {
+  for (const { id, labels } of images) {
+    const { inputs, tag, isAutomatic, hasLocalRuntime } = parseWrapLabel(labels) ?? {};
+    const isSame = inputs === wanted.inputs && tag === wanted.tag && isAutomatic === wanted.isAutomatic;
+    if (isSame && hasLocalRuntime && (await isWrapped(engine, id, labels))) return id;
+  }
+  return undefined;
+}
+
+/** Wraps an image again if its runtime may be another. Returns undefined if that is unnecessary or impossible. */
+async function rewrapIfStale(engine: Engine, name: string, host: ImageHost): Promise<string | undefined> {
+  const made = await engine.finishedImage(name);
+  const label = parseWrapLabel(made?.config.Labels);
+  if (!made || label?.tag !== name) return undefined;
+  const currentRuntime = host.deferredImages?.has(RUNTIME_IMAGE)
+    ? DEFERRED_IMAGE
+    : await engine.imageId(RUNTIME_IMAGE);
+  if (currentRuntime === undefined || (currentRuntime === label.runtimeId && label.hasLocalRuntime))
+    return undefined;
+  // After a fully cached rebuild, the original has the same name and content, but another ID.
+  const { source = label.finishedId } = label;
+  const original = (await engine.imageContent(source))?.digest === label.content ? source : label.finishedId;
+  if ((await engine.imageId(original)) === undefined) return undefined;
+  if (!(await isWrapped(engine, made.id, made.config.Labels))) return undefined;
+  const commandFor = (port: AppPort) => commandLine(`wrap IMAGE --tag ${name} --port ${port}`);
+  const port = configuredPort(variablesOf(made.config));
+  return (await wrap(engine, original, { tag: name, commandFor, port, host })).id;
+}
+
+function configuredPort({ [PORT]: port }: Environment): AppPort | undefined {
+  return port === NO_PORT ? NO_PORT : Number(port) || undefined;
+}
+
+/**
+ * Returns undefined if the image or each container sets the variable. A service's port is not built into an
+ * automatic wrap, so that a web service and its worker share one image.
+ */
+function resolvePort(
+  { config }: LocalImage,
+  name: string,
+  { port, commandFor, isAutomatic }: WrapOptions,
+): AppPort | undefined {
+  if (port !== undefined && !isAutomatic) return port;
+  if (variablesOf(config)[PORT]) return undefined;
+  const ports = exposedPorts(config);
+  if (ports.length === 1) return ports[0];
+  if (port !== undefined) return undefined;
+  const why = ports.length === 0 ? 'exposes no port' : `exposes several ports: ${ports.join(', ')}`;
+  throw new CliError('IMAGE_UNFIT', `cannot determine the app's port: the image "${name}" ${why}`, {
+    advice: [
+      msg`Specify the port, as in \`${commandFor(8000)}\`.`,
+      msg`For an app that serves no requests, such as a queue worker, use \`${commandFor(NO_PORT)}\`.`,
+    ],
+  });
+}

@@ -1,0 +1,155 @@
+import {
+  CliError,
+  type Clock,
+  type Engine,
+  type EngineContainer,
+  LOCK_LABEL,
+  msg,
+  type Progress,
+  poll,
+  suggest,
+  systemClock,
+} from '@rollcall/deploy';
+import { statusOf } from '@rollcall/docker';
+import { type Holder, hasExited, parseHolder, thisProcess } from './holder.ts';
+
+const HEARTBEAT_FILE = '/pulse';
+
+export interface LockTimes {
+  /** The interval of the holder's heartbeat. */
+  readonly heartbeatMs: number;
+  /** After this time without a heartbeat, another command takes the lock. */
+  readonly silenceMs: number;
+  /** The interval at which a waiting command retries. */
+  readonly retryMs: number;
+}
+
+const TIMES: LockTimes = { heartbeatMs: 3_000, silenceMs: 15_000, retryMs: 400 };
+
+/** The command that wants the lock. */
+export interface LockOptions {
+  readonly progress: Progress;
+  readonly signal: AbortSignal;
+  readonly command: string;
+  readonly times?: LockTimes;
+  readonly clock?: Clock;
+}
+
+/**
+ * Lets one command at a time change a cluster, from any machine. The lock is a container that is never started, which
+ * works because container names are unique.
+ *
+ * A killed command leaves the container behind. Commands on the same machine notice that its process has exited, and
+ * others notice that its heartbeat has stopped. Heartbeats are counters, so clocks need not agree.
+ */
+export class ClusterLock {
+  readonly #engine: Engine;
+  readonly #id: string;
+  readonly #times: LockTimes;
+  readonly #released = new AbortController();
+  readonly #lost = new AbortController();
+
+  /** Waits until the lock is free, and reports who holds it in the meantime. */
+  static async take(engine: Engine, cluster: string, options: LockOptions): Promise<ClusterLock> {
+    const { command, progress, signal, times = TIMES, clock = systemClock } = options;
+    const name = `rollcall.lock.${cluster}`;
+    const labels = { [LOCK_LABEL]: JSON.stringify(thisProcess(command)) };
+    const heartbeat = new HeartbeatWatch(engine, times.silenceMs, clock);
+    const attempt = async (): Promise<ClusterLock | undefined> => {
+      signal.throwIfAborted();
+      const id = await engine.reserve(name, labels);
+      if (id !== undefined) {
+        progress.end();
+        return new ClusterLock(engine, id, times, clock);
+      }
+      const other = (await engine.containers()).find((each) => each.name === name);
+      if (other) {
+        const holder = holderOf(other);
+        if (hasExited(holder) || (await heartbeat.hasStopped(other))) {
+          // Remove it by ID, because another waiting command may have taken the name by now.
+          await engine.remove(other.id);
+          return await attempt();
+        }
+        progress.waiting(`\`rollcall ${holder.command}\` (${holder.user}@${holder.host}) to finish`);
+      }
+      return undefined;
+    };
+    return await poll({ clock, signal }, { everyMs: times.retryMs }, attempt);
+  }
+
+  private constructor(engine: Engine, id: string, times: LockTimes, clock: Clock) {
+    this.#engine = engine;
+    this.#id = id;
+    this.#times = times;
+    void this.#beat(clock);
+  }
+
+  /** Aborts with a `CliError` when another command takes the lock after missed heartbeats. */
+  get lost(): AbortSignal {
+    return this.#lost.signal;
+  }
+
+  async release(): Promise<void> {
+    this.#released.abort();
+    // If the removal fails, the next command notices that this process is gone.
+    await this.#engine.remove(this.#id).catch(() => undefined);
+  }
+
+  async #beat(clock: Clock): Promise<void> {
+    const { signal } = this.#released;
+    for (let beat = 1; !this.#lost.signal.aborted; beat += 1) {
+      await clock.sleep(this.#times.heartbeatMs, signal).catch(() => undefined);
+      if (signal.aborted) return;
+      const file = { path: HEARTBEAT_FILE, content: String(beat), mode: 0o444, owner: 0 };
+      await this.#engine.putFile(this.#id, file).catch((error: Error) => {
+        // Other errors are either transient or will also reach the command itself.
+        if (statusOf(error.cause) === 404 && !signal.aborted) this.#lost.abort(takenOver());
+      });
+    }
+  }
+}
+
+/** Measures on the local clock how long the holder of a lock has been silent. */
+class HeartbeatWatch {
+  readonly #engine: Engine;
+  readonly #timeoutMs: number;
+  readonly #clock: Clock;
+  #last: { readonly beat: string; readonly at: number } | undefined;
+
+  constructor(engine: Engine, timeoutMs: number, clock: Clock) {
+    this.#clock = clock;
+    this.#engine = engine;
+    this.#timeoutMs = timeoutMs;
+  }
+
+  async hasStopped({ id }: EngineContainer): Promise<boolean> {
+    // The read fails while the lock is being released.
+    const file = await this.#engine.readFile(id, HEARTBEAT_FILE).catch(() => undefined);
+    const beat = `${id} ${file}`;
+    const now = this.#clock.now();
+    if (this.#last?.beat !== beat) this.#last = { beat, at: now };
+    return now - this.#last.at >= this.#timeoutMs;
+  }
+}
+
+function takenOver(): CliError {
+  return new CliError('CLUSTER_TAKEN_OVER', "another command has taken over the cluster's lock", {
+    advice: [
+      'This command missed its heartbeats, because the machine was suspended or the connection was lost.',
+      msg`Check the cluster with ${suggest('ps')}, then run the command again.`,
+    ],
+  });
+}
+
+/** @throws CliError `NAME_TAKEN` if the container is not a lock */
+function holderOf({ name, labels }: EngineContainer): Holder {
+  const holder = parseHolder(labels[LOCK_LABEL]);
+  if (holder) return holder;
+  throw new CliError(
+    'NAME_TAKEN',
+    `the name "${name}" is taken by a container that does not belong to Rollcall`,
+    {
+      advice: 'Remove or rename it. Rollcall uses that name for the cluster lock.',
+    },
+  );
+}

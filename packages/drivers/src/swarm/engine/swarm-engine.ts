@@ -1,0 +1,236 @@
+import {
+  CLUSTER_LABEL,
+  type ContainerCreation,
+  type ContainerHealth,
+  type ContainerLife,
+  type DesiredContainer,
+  type EngineContainer,
+  type ExecResult,
+  type LogOptions,
+  type Progress,
+  poll,
+  type StdoutLine,
+  type StdoutOptions,
+  systemClock,
+  variablesOf,
+} from '@rollcall/deploy';
+import type { ExecConnection } from '@rollcall/docker';
+import { generateGossipKey } from '@rollcall/membership';
+import * as v from 'valibot';
+import type { ContainerDefaults } from '../../docker/container-defaults.ts';
+import { DockerEngine } from '../../docker/docker-engine.ts';
+import { logLines, timedStdout } from '../../docker/docker-logs.ts';
+import { type SwarmSettings, swarmSettings, TASK_LABEL } from '../model.ts';
+import { SwarmApi, type SwarmState } from './api.ts';
+import { likeExec, RemoteCommand, relayCommand } from './control.ts';
+import type { Task, TaskTemplate } from './objects.ts';
+import { SwarmStore } from './store.ts';
+import { taskHealth } from './task-health.ts';
+import { taskLog } from './task-logs.ts';
+import {
+  IMAGE_LABEL,
+  labelOf,
+  nodeName,
+  PREFIX_LABEL,
+  stateOf,
+  taskContainers,
+  taskStatus,
+} from './tasks.ts';
+
+export const CONTROL_KEY = 'control-key';
+export const GOSSIP_KEY = 'gossip-key';
+export const SETTINGS_KEY = 'settings';
+const DETACH_TIMEOUT_MS = 10_000;
+const POLL_MS = 200;
+
+/**
+ * The engine of a Swarm's manager. It lists a cluster's tasks on all hosts as containers, and everything that observes
+ * a container also works for those. Only Swarm creates, starts and removes them.
+ */
+export class SwarmEngine extends DockerEngine {
+  readonly api: SwarmApi;
+  readonly store: SwarmStore;
+  /** The manager's ID in the Swarm. */
+  readonly managerId: string;
+  readonly #progress: Progress;
+  /** The tasks and the services that have been listed, by ID. */
+  readonly #tasks = new Map<string, Task>();
+  readonly #templates = new Map<string, TaskTemplate>();
+  /** The containers of the cluster's nodes that are tasks on the manager, by task ID. */
+  #local = new Map<string, EngineContainer>();
+  #lastState: SwarmState | undefined;
+
+  constructor(manager: DockerEngine, cluster: string, managerId: string, progress: Progress) {
+    super(manager.docker, manager.host, manager.variables);
+    this.api = new SwarmApi(this.docker, this.host, cluster);
+    this.store = new SwarmStore(this.api);
+    this.managerId = managerId;
+    this.#progress = progress;
+  }
+
+  /** Reads the Swarm. The methods for containers accept the IDs of its tasks from then on. */
+  async state(): Promise<SwarmState> {
+    const state = await this.api.read();
+    this.#lastState = state;
+    for (const { ID, Spec } of state.services) this.#templates.set(ID, Spec.TaskTemplate);
+    for (const task of state.tasks) {
+      this.#tasks.set(task.ID, task);
+      this.#templates.set(task.ID, task.Spec);
+    }
+    return state;
+  }
+
+  /** The state that was read last, such as for the list of containers. */
+  async lastState(): Promise<SwarmState> {
+    return this.#lastState ?? (await this.state());
+  }
+
+  override async containers(): Promise<EngineContainer[]> {
+    const { cluster } = this.api;
+    const [local, state] = await Promise.all([super.containers(), this.state()]);
+    const isTask = ({ labels }: EngineContainer) =>
+      labels[CLUSTER_LABEL] === cluster && PREFIX_LABEL in labels;
+    this.#local = new Map(local.filter(isTask).map((each) => [each.labels[TASK_LABEL] ?? '', each]));
+    const host = state.hosts.find(({ id }) => id === this.managerId)?.name ?? '';
+    const others = local.filter((each) => !isTask(each)).map((each) => ({ ...each, host }));
+    return [...others, ...taskContainers(cluster, state)];
+  }
+
+  /** The settings of the last deploy. */
+  async settings(): Promise<SwarmSettings> {
+    const stored = (await this.store.read(SETTINGS_KEY))?.toString();
+    return v.parse(v.fallback(v.pipe(v.string(), v.parseJson(), swarmSettings), {}), stored);
+  }
+
+  async gossipKey(): Promise<string> {
+    return (await this.store.readOrCreate(GOSSIP_KEY, () => `${generateGossipKey()}\n`)).toString().trim();
+  }
+
+  /** Undefined for the ID of an ordinary container or a placeholder. */
+  task(id: string): Task | undefined {
+    return this.#tasks.get(id);
+  }
+
+  /** Whether Swarm manages the container, which is a task or the placeholder of a service. */
+  isSwarmManaged(id: string): boolean {
+    return this.#templates.has(id);
+  }
+
+  /** Returns what a container would get from its image and from the manager, and keeps that image. */
+  async defaultsFor(container: DesiredContainer): Promise<ContainerDefaults> {
+    return await this.containerDefaults(container, await this.referenceFor(this.api.cluster, container));
+  }
+
+  /** Swarm releases a network a moment after its last container is removed, so this waits for that. */
+  override async networkUsers(id: string): Promise<string[]> {
+    let users: string[] = [];
+    await poll({ clock: systemClock }, { everyMs: POLL_MS, timeoutMs: DETACH_TIMEOUT_MS }, async () => {
+      users = await super.networkUsers(id);
+      return users.length === 0;
+    });
+    // The driver's own endpoint leaves with the last container.
+    return users.filter((name) => name !== `${this.api.cluster}-endpoint`);
+  }
+
+  override async life(id: string): Promise<ContainerLife> {
+    if (!this.isSwarmManaged(id)) return await super.life(id);
+    const task = this.#tasks.get(id);
+    const state = task ? stateOf(task) : 'created';
+    const createdAt = new Date(task?.CreatedAt ?? 0);
+    return {
+      state,
+      createdAt,
+      // A rejected task has no container.
+      exitCode: task?.Status.ContainerStatus?.ExitCode || (task?.Status.Err ? 1 : 0),
+      outOfMemory: false,
+      ...(task && state !== 'running' && { taskStatus: taskStatus(task) }),
+      restarts: 0,
+      startedAt: state === 'created' ? undefined : createdAt,
+      endedAt: task && state === 'exited' ? new Date(task.Status.Timestamp) : undefined,
+    };
+  }
+
+  override async creation(id: string): Promise<ContainerCreation | undefined> {
+    const task = this.#tasks.get(id);
+    if (!task) return await super.creation(id);
+    const own = await this.imageVariables(labelOf(task.Spec, IMAGE_LABEL) ?? '');
+    return { hostname: nodeName(task), env: { ...own, ...variablesOf(task.Spec.ContainerSpec) } };
+  }
+
+  override async health(id: string): Promise<ContainerHealth | undefined> {
+    if (!this.isSwarmManaged(id)) return await super.health(id);
+    const task = this.#tasks.get(id);
+    return task && taskHealth(task);
+  }
+
+  override async runsImage(id: string, image: string): Promise<boolean> {
+    const template = this.#templates.get(id);
+    if (!template) return await super.runsImage(id, image);
+    const names = [labelOf(template, IMAGE_LABEL) ?? '', image];
+    const [own, wanted] = await Promise.all(names.map((name) => this.imageContent(name)));
+    return own !== undefined && own.digest === wanted?.digest;
+  }
+
+  override async fileSize(id: string, path: string): Promise<number | undefined> {
+    return this.isSwarmManaged(id) ? undefined : await super.fileSize(id, path);
+  }
+
+  /** A task's secrets come from the store, so they never cross the network. Its other files must be text. */
+  override async readBytes(id: string, path: string): Promise<Buffer | undefined> {
+    const template = this.#templates.get(id);
+    if (!template) return await super.readBytes(id, path);
+    const secret = template.ContainerSpec.Secrets?.find(({ File }) => File.Name === path);
+    if (secret) return await this.store.read(this.store.keyOf(secret));
+    const result = await this.exec(id, ['/opt/rollcall/bin/cat', path]);
+    return result?.exitCode === 0 ? Buffer.from(result.stdout) : undefined;
+  }
+
+  override async exec(id: string, command: readonly string[]): Promise<ExecResult | undefined> {
+    const local = this.#containerId(id);
+    return local ? await super.exec(local, command) : await (await this.#startRemote(id, command))?.result();
+  }
+
+  override async openExec(id: string, command: readonly string[]): Promise<ExecConnection | undefined> {
+    const local = this.#containerId(id);
+    return local
+      ? await super.openExec(local, command)
+      : (await this.#startRemote(id, command))?.connection();
+  }
+
+  override logs(id: string, options: LogOptions): AsyncIterable<string> {
+    const local = this.#containerId(id);
+    return local ? super.logs(local, options) : logLines(this.#remoteLog(id), this.host, options);
+  }
+
+  override stdout(id: string, options: StdoutOptions): AsyncIterable<StdoutLine> {
+    const local = this.#containerId(id);
+    return local ? super.stdout(local, options) : timedStdout(this.#remoteLog(id), this.host, options);
+  }
+
+  /** The ID by which the manager's own engine knows a container; undefined if it does not. */
+  #containerId(id: string): string | undefined {
+    return this.isSwarmManaged(id) ? this.#local.get(id)?.id : id;
+  }
+
+  async #startRemote(id: string, command: readonly string[]): Promise<RemoteCommand | undefined> {
+    const task = this.#tasks.get(id);
+    const [address] = task?.NetworksAttachments?.[0]?.Addresses?.[0]?.split('/') ?? [];
+    const key = await this.store.read(CONTROL_KEY);
+    if (!task || stateOf(task) !== 'running' || !address || !key) return undefined;
+    // Any node on the manager can relay, and there is always a balancer. The newest one is not being replaced.
+    const running = [...this.#local.values()].filter(({ state }) => state === 'running');
+    for (const relay of running.sort((a, b) => b.createdAt.getTime() - a.createdAt.getTime())) {
+      const connection = await super.openExec(relay.id, relayCommand(address));
+      if (connection)
+        return await RemoteCommand.start(connection, { node: nodeName(task), key }, likeExec(command));
+    }
+    return undefined;
+  }
+
+  #remoteLog(id: string) {
+    const task = this.#tasks.get(id);
+    if (!task?.Status.ContainerStatus?.ContainerID) return () => [];
+    const warning = `the log of ${nodeName(task)} is incomplete, because its host is not responding`;
+    return taskLog(this.api, id, () => this.#progress.warn(warning));
+  }
+}

@@ -1,0 +1,66 @@
+/** The keys and secrets of a cluster's tasks. */
+
+import { createHash, randomBytes } from 'node:crypto';
+import {
+  all,
+  collectSecrets,
+  type Environment,
+  healthOverride,
+  KEY_FILE,
+  type Spec,
+  secretPath,
+} from '@rollcall/deploy';
+import { certificatesVolume } from '../docker/create-options.ts';
+import type { SwarmContext } from './context.ts';
+import { generateControlKey, publicControlKey } from './engine/control.ts';
+import type { SecretReference } from './engine/objects.ts';
+import { CONTROL_KEY, GOSSIP_KEY, SETTINGS_KEY } from './engine/swarm-engine.ts';
+
+export const HTTPS_SECRET = 'https-secret';
+const HTTPS_SECRET_VARIABLE = 'ROLLCALL_HTTPS_SECRET';
+
+/** The stored values that last as long as the cluster. */
+export const PERMANENT_KEYS = [GOSSIP_KEY, HTTPS_SECRET, CONTROL_KEY, SETTINGS_KEY];
+
+/** Stores the files of a spec's tasks as Swarm secrets. @returns what a template needs to use them */
+export async function taskSecrets(
+  spec: Spec,
+  context: SwarmContext,
+): Promise<{ secrets: SecretReference[]; env: Environment }> {
+  const { engine, containers } = context;
+  const { store } = engine;
+  const texts = await collectSecrets([spec], context.secrets, containers, engine);
+  const files = Object.entries(spec.secrets ?? {}).map(([name, key]) => {
+    return { key, content: texts.get(key) ?? Buffer.alloc(0), path: secretPath(name) };
+  });
+  const gossipKey = Buffer.from(`${await engine.gossipKey()}\n`);
+  files.push({ key: GOSSIP_KEY, content: gossipKey, path: KEY_FILE });
+  // Unlike a copied file, a secret also works with a read-only root.
+  const { readOnly: _readOnly, ...writable } = spec;
+  const health = healthOverride(writable);
+  if (health) {
+    const key = createHash('sha256').update(health.content).digest('hex').slice(0, 16);
+    files.push({ key, content: Buffer.from(health.content), path: health.path });
+  }
+  const controlKey = await store.readOrCreate(CONTROL_KEY, generateControlKey);
+  const env: Record<string, string> = { X_ROLLCALL_CONTROL_KEY: publicControlKey(controlKey) };
+  if (needsHttpsSecret(spec)) {
+    const path = secretPath(`rollcall-${HTTPS_SECRET}`);
+    const content = await store.readOrCreate(HTTPS_SECRET, () => initialHttpsSecret(context));
+    files.push({ key: HTTPS_SECRET, content, path });
+    env[`${HTTPS_SECRET_VARIABLE}_FILE`] = path;
+  }
+  return { secrets: await all(files, ({ key, content, path }) => store.mount(key, content, path)), env };
+}
+
+function needsHttpsSecret({ published, env }: Spec): boolean {
+  return (
+    published?.https !== undefined && !env[HTTPS_SECRET_VARIABLE] && !env[`${HTTPS_SECRET_VARIABLE}_FILE`]
+  );
+}
+
+/** A cluster that moves from one host keeps its ACME account and its local CA. */
+async function initialHttpsSecret({ name, engine }: SwarmContext): Promise<string> {
+  const files = await engine.volumes.readFiles(certificatesVolume(name));
+  return files.get('secret') ?? randomBytes(32).toString('base64');
+}

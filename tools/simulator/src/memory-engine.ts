@@ -1,0 +1,149 @@
+import {
+  CliError,
+  type DesiredContainer,
+  type Engine,
+  entrypointOf,
+  keptName,
+  variablesOf,
+} from '@rollcall/deploy';
+import type { MemoryHost } from './memory-host.ts';
+import { INIT } from './memory-images.ts';
+import type { MemoryNodes } from './memory-nodes.ts';
+
+/** The connection of one command to the host. */
+export interface Link {
+  /** Runs a call, or injects a fault into it. */
+  call<T>(name: string, effect: () => T): Promise<T>;
+  sleep(ms: number): Promise<void>;
+}
+
+/** The methods of an interface, without their promises. */
+type Effects<T> = {
+  [K in keyof T]?: T[K] extends (...args: infer A) => Promise<infer R> ? (...args: A) => R : never;
+};
+
+/** The part of `Engine` that a rollout on one host uses. tests/engine-contract.test.ts compares it with Docker. */
+export function memoryEngine(host: MemoryHost, nodes: MemoryNodes, link: Link): Engine {
+  const engine: Partial<Engine> = {
+    ...linked<Engine>(link, containerEffects(host)),
+    ...linked<Engine>(link, imageEffects(host)),
+    volumes: linked(link, volumeEffects(host)),
+    host: 'memory://host',
+    isLocal: false,
+    exec: (id, command) =>
+      link.call(command[0]?.endsWith('s6-svc') ? 'signal' : 'exec', () => nodes.exec(id, command)),
+    // The CLI falls back to `exec`.
+    openExec: async () => undefined,
+    async stop(id) {
+      const leftMs = await link.call('stop', () => host.stop(id));
+      if (leftMs === 0) return;
+      await link.sleep(leftMs);
+      await link.call('stopped', () => undefined);
+    },
+    async *logs(id, { follow }) {
+      const { exit, name } = await link.call('logs', () => host.get(id));
+      yield `a line from ${name}`;
+      if (follow && exit) await link.sleep(exit.at - host.now);
+    },
+  };
+  return engine as Engine;
+}
+
+function linked<T>(link: Link, effects: Effects<T>): T {
+  const methods: Record<string, unknown> = {};
+  for (const [name, effect] of Object.entries(effects) as [string, (...args: unknown[]) => unknown][])
+    methods[name] = (...args: unknown[]) => link.call(name, () => effect(...args));
+  return methods as T;
+}
+
+function containerEffects(host: MemoryHost): Effects<Engine> {
+  return {
+    containers: () => host.all.reverse(),
+    reserve: (name, labels, imageId) =>
+      imageId && !host.images.find(imageId) ? undefined : host.reserve(name, labels, imageId),
+    rename(id, name) {
+      if (host.find(name)) throw new CliError('ENGINE_FAILED', `the name ${name} is taken`);
+      host.update(id, { name });
+    },
+    create(cluster, desired) {
+      keepImage(host, cluster, desired);
+      return host.create(cluster, desired);
+    },
+    start: (id) => host.start(id),
+    remove: (id) => host.remove(id),
+    removeVolume: (name) => host.removeVolume(name),
+    putFile: (id, { path, content }) =>
+      host.update(id, { files: { ...host.get(id).files, [path]: String(content) } }),
+    readFile: (id, path) => host.find(id)?.files[path],
+    fileSize: (id, path) => host.find(id)?.files[path]?.length,
+    userOf: (id) => host.get(id).desired?.spec.user ?? '',
+    creation(id) {
+      const found = host.find(id);
+      return found && { hostname: found.desired?.node ?? '', env: found.env };
+    },
+    setRestartPolicy(id, policy) {
+      const previous = host.find(id)?.policy;
+      if (previous !== undefined) host.update(id, { policy });
+      return previous;
+    },
+    life(id) {
+      const { state, createdAt, exitCode, startedAt: at } = host.get(id);
+      const startedAt = at === undefined ? at : new Date(at);
+      return { state, createdAt, exitCode, startedAt, outOfMemory: false, restarts: 0, endedAt: undefined };
+    },
+    health(id) {
+      const test = host.images.byId.get(host.find(id)?.imageId ?? '')?.config.Healthcheck?.Test;
+      return test ? { status: 'starting', command: test.slice(1), timeoutMs: 30_000 } : undefined;
+    },
+    network(name) {
+      const labels = host.networks.get(name);
+      return labels && { id: name, name, labels };
+    },
+    createNetwork(name, labels) {
+      if (host.networks.has(name)) throw new CliError('ENGINE_FAILED', `the network ${name} exists`);
+      host.networks.set(name, labels);
+    },
+  };
+}
+
+function imageEffects(host: MemoryHost): Effects<Engine> {
+  const { images } = host;
+  const configOf = (name: string) => images.find(name)?.config ?? {};
+  return {
+    architecture: () => 'amd64',
+    images: () => images.list(),
+    imageId: (name) => images.find(name)?.id,
+    finishedImage: (name) => images.find(name),
+    imageContent(name) {
+      const found = images.find(name);
+      return found && { digest: found.id.slice('sha256:'.length), architecture: 'amd64' };
+    },
+    imageHistory: (name) => [...(images.find(name)?.steps ?? [])],
+    imageVariables: (name) => variablesOf(configOf(name)),
+    imageVolumes: (name) => Object.keys(configOf(name).Volumes ?? {}),
+    hasRuntime: (name) => entrypointOf(configOf(name)).includes(INIT),
+    runsImage: (id, name) => host.find(id)?.imageId === (images.find(name)?.id ?? null),
+    keepImage: (cluster, desired) => keepImage(host, cluster, desired),
+    buildImage: (name, recipe, labels) => images.wrap(name, recipe, labels, host.now),
+    tagImage: (image, name) => images.tag(image, name),
+    removeUnusedImage: (name) => void images.remove(name),
+    pullImage(name) {
+      throw new CliError('ENGINE_FAILED', `no registry has ${name}`);
+    },
+  };
+}
+
+function keepImage({ images }: MemoryHost, cluster: string, { imageId }: DesiredContainer): void {
+  if (!images.find(imageId)) throw new CliError('IMAGE_ABSENT', `the image ${imageId} was removed`);
+  if (images.namesOf(imageId).length > 0) images.tag(imageId, keptName(cluster, imageId));
+}
+
+function volumeEffects(host: MemoryHost): Effects<Engine['volumes']> {
+  return {
+    exists: (name) => host.volumes.has(name),
+    ensure: ({ name }) => host.writeVolume(name, {}),
+    readFiles: (name) => new Map(Object.entries(host.volumes.get(name) ?? {})),
+    writeFiles: (name, files) => host.writeVolume(name, Object.fromEntries(files)),
+    discard: (name) => void host.removeVolume(name),
+  };
+}

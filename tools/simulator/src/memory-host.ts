@@ -1,0 +1,192 @@
+/** The state of a Docker host. Its records are immutable, so a copy is cheap. */
+import {
+  CliError,
+  containerLabels,
+  containerName,
+  type DesiredContainer,
+  type EngineContainer,
+  type Environment,
+  isReadOnlyVolume,
+  type Mount,
+  oneOffLabels,
+  restartPolicyOf,
+  stopSeconds,
+  variablesOf,
+  volumeSource,
+} from '@rollcall/deploy';
+import { MemoryImages } from './memory-images.ts';
+
+type Files = Readonly<Record<string, string>>;
+
+export interface MemoryContainer extends EngineContainer {
+  /** Undefined for a container that only reserves a name. */
+  readonly desired?: DesiredContainer;
+  /** With the image's variables. FLAW and JOB_SECONDS determine how its app behaves. */
+  readonly env: Environment;
+  readonly files: Files;
+  readonly policy: string;
+  readonly exitCode: number;
+  readonly wasStopped?: boolean;
+  readonly startedAt?: number;
+  /** Set from the beginning of a drain: when its work is finished. */
+  readonly drainedAt?: number | undefined;
+  /** Set while it is stopping or runs a one-off command. */
+  readonly exit?: { readonly at: number; readonly code: number } | undefined;
+}
+
+const [KILLED, TERMINATED, POWER_CUT] = [137, 143, 255];
+const ONE_OFF_MS = 100;
+
+export class MemoryHost {
+  readonly containers: Map<string, MemoryContainer>;
+  readonly volumes: Map<string, Files>;
+  /** The labels of each network. */
+  readonly networks: Map<string, Environment>;
+  readonly images: MemoryImages;
+  /** In ms. */
+  now: number;
+  #serial: number;
+
+  constructor(original?: MemoryHost) {
+    this.containers = new Map(original?.containers);
+    this.volumes = new Map(original?.volumes);
+    this.networks = new Map(original?.networks);
+    this.images = new MemoryImages((id) => this.all.some(({ imageId }) => imageId === id), original?.images);
+    this.now = original?.now ?? 0;
+    this.#serial = original ? original.#serial : 0;
+  }
+
+  get all(): MemoryContainer[] {
+    return [...this.containers.values()];
+  }
+
+  /** @param reference an ID or a name */
+  find(reference: string): MemoryContainer | undefined {
+    return this.containers.get(reference) ?? this.all.find(({ name }) => name === reference);
+  }
+
+  get(reference: string): MemoryContainer {
+    const container = this.find(reference);
+    if (container) return container;
+    throw new CliError('ENGINE_FAILED', `there is no container ${reference}`, { cause: { statusCode: 404 } });
+  }
+
+  update(reference: string, changes: Partial<MemoryContainer>): void {
+    const container = this.get(reference);
+    this.containers.set(container.id, { ...container, ...changes });
+  }
+
+  advanceTo(now: number): void {
+    this.now = now;
+    for (const { id, exit } of this.containers.values())
+      if (exit && exit.at <= now) this.#exit(id, exit.code);
+  }
+
+  reserve(name: string, labels: Environment, imageId = ''): string | undefined {
+    if (this.find(name)) return undefined;
+    const id = this.#newId();
+    // Docker lists whole seconds.
+    const createdAt = new Date(this.now - (this.now % 1000));
+    const empty = { networks: [], published: [], mounts: [], env: {}, files: {}, policy: 'no', exitCode: 0 };
+    this.containers.set(id, { id, name, labels, imageId, state: 'created', createdAt, ...empty });
+    return id;
+  }
+
+  create(cluster: string, desired: DesiredContainer): string {
+    const { node, spec, oneOff, imageId, inheritedVolumes } = desired;
+    const env = { ...variablesOf(this.images.get(imageId).config), ...spec.env };
+    const name = containerName(cluster, node);
+    const labels = oneOff ? oneOffLabels(cluster, oneOff) : containerLabels(cluster, desired);
+    const id = this.reserve(name, labels, imageId);
+    if (id === undefined) throw new CliError('ENGINE_FAILED', `the name ${name} is taken`);
+    const mounts = Object.entries({ ...spec.volumes, ...inheritedVolumes }).map(([path, volume]): Mount => {
+      const source = volumeSource(volume) ?? this.#newId();
+      this.writeVolume(source, {});
+      return { type: 'volume', source, path, isWritable: !isReadOnlyVolume(volume) };
+    });
+    const policy = oneOff ? 'no' : restartPolicyOf(spec.extras);
+    this.update(id, { desired, env, mounts, policy, networks: [cluster] });
+    return id;
+  }
+
+  start(id: string): void {
+    const container = this.get(id);
+    const { desired, env, policy, networks } = container;
+    if (isActive(container)) return;
+    if (!networks.every((name) => this.networks.has(name)))
+      throw new CliError('ENGINE_FAILED', `a network of ${container.name} does not exist`);
+    const exit = desired?.oneOff && { at: this.now + ONE_OFF_MS, code: 0 };
+    this.update(id, { state: 'running', exitCode: 0, wasStopped: false, startedAt: this.now, exit });
+    if (!exit && env['FLAW'] === 'crash')
+      this.update(id, { state: policy === 'no' ? 'exited' : 'restarting', exitCode: 1 });
+  }
+
+  /** An app with JOB_SECONDS has always just begun a job. @returns when it is idle */
+  drain(id: string): number {
+    const { env, drainedAt = this.now + Number(env['JOB_SECONDS'] ?? 0) * 1000 } = this.get(id);
+    this.update(id, { drainedAt });
+    return drainedAt;
+  }
+
+  /** Begins a stop, which continues without the client. @returns the remaining time */
+  stop(id: string): number {
+    const container = this.find(id);
+    if (!container || !isActive(container)) return 0;
+    const { desired, env, state } = container;
+    const idleAt = state === 'running' ? Math.max(this.now, this.drain(id)) : this.now;
+    const deadline = this.now + (desired?.spec.extras?.stopSeconds ?? stopSeconds(env)) * 1000;
+    const code = state === 'restarting' ? container.exitCode : desired?.role === 'plain' ? TERMINATED : 0;
+    const exit = idleAt > deadline ? { at: deadline, code: KILLED } : { at: idleAt, code };
+    this.update(id, { wasStopped: true, exit });
+    this.advanceTo(this.now);
+    return exit.at - this.now;
+  }
+
+  remove(reference: string): void {
+    const container = this.find(reference);
+    if (!container) return;
+    const { id, desired, mounts, startedAt } = container;
+    this.containers.delete(id);
+    if (startedAt !== undefined && !desired?.oneOff) return;
+    const named = Object.values({ ...desired?.spec.volumes, ...desired?.inheritedVolumes }).map(volumeSource);
+    for (const { source } of mounts) if (!named.includes(source)) this.removeVolume(source);
+  }
+
+  writeVolume(name: string, files: Files): void {
+    this.volumes.set(name, { ...this.volumes.get(name), ...files });
+  }
+
+  removeVolume(name: string): boolean {
+    if (this.all.some(({ mounts }) => mounts.some(({ source }) => source === name))) return false;
+    this.volumes.delete(name);
+    return true;
+  }
+
+  /** Cuts the power, and boots again. */
+  reboot(): void {
+    const returning = this.all.filter(startsAtBoot);
+    for (const { id } of this.all.filter(isActive)) this.#exit(id, POWER_CUT);
+    for (const { id } of returning) this.start(id);
+  }
+
+  #exit(id: string, exitCode: number): void {
+    this.update(id, { state: 'exited', exitCode, exit: undefined, drainedAt: undefined });
+  }
+
+  #newId(): string {
+    this.#serial += 1;
+    return String(this.#serial).padEnd(64, 'a');
+  }
+}
+
+/** A container that keeps crashing still opens its data at each attempt. */
+export function isActive({ state }: MemoryContainer): boolean {
+  return state === 'running' || state === 'restarting';
+}
+
+export function startsAtBoot(container: MemoryContainer): boolean {
+  const { state, policy, wasStopped, exitCode } = container;
+  if (state === 'created' || policy === 'no') return false;
+  if (policy === 'unless-stopped') return !wasStopped;
+  return policy === 'always' || isActive(container) || exitCode !== 0;
+}

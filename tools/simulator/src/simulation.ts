@@ -1,0 +1,202 @@
+/** Runs commands on a host in memory, and injects faults into their engine calls. */
+import { CliError, LOCK_LABEL } from '@rollcall/deploy';
+import { type App, addImages, addOwnImages, CLUSTER, newHost } from './apps.ts';
+import { runLine } from './entry.ts';
+import { appContainers, startsEarly, violation } from './invariants.ts';
+import { type Link, memoryEngine } from './memory-engine.ts';
+import { MemoryHost } from './memory-host.ts';
+import { MemoryNodes } from './memory-nodes.ts';
+import { VirtualClock } from './virtual-clock.ts';
+
+export const FAULTS = ['kill', 'reboot', 'failure', 'lost reply'] as const;
+
+export interface Fault {
+  readonly kind: (typeof FAULTS)[number];
+  /** The number of engine calls that succeed first. */
+  readonly after: number;
+}
+
+export interface Step {
+  /** The words after `rollcall`. `deploy VERSION` checks out that version and deploys its file. */
+  readonly line: string;
+  readonly fault?: Fault | undefined;
+  readonly delayMs?: number;
+  /** Runs before each engine call. */
+  readonly onCall?: (name: string, index: number) => void;
+}
+
+export interface Outcome {
+  /** `done`, `killed`, or an error code. */
+  code: string;
+  stdout: string;
+  readonly calls: string[];
+  /** The number of calls that have changed a container of the app. */
+  changes: number;
+  /** The longest time for which it has held the lock. */
+  lockedMs: number;
+}
+
+/** The invariants are checked after all other calls. */
+const READS = /^(containers|life|health|exec|creation|network|exists|finishedImage|image\w+|read\w+)$/;
+const LATENCY_MS = 50;
+const PAUSE_MS = 1_000;
+/** Linux gives no process an ID above 2^22. */
+const NO_PROCESS = 2 ** 22 + 1;
+const LOCK = `rollcall.lock.${CLUSTER}`;
+
+export class Simulation {
+  /** How many commands have run in this process. */
+  static commands = 0;
+  readonly app: App;
+  readonly host: MemoryHost;
+  /** The version that is checked out. */
+  version: string;
+  /** The commands, their output, and the faults. */
+  transcript: string;
+  /** For how long clients have received errors during the last commands. */
+  failingMs = 0;
+
+  constructor(app: App, original?: Simulation) {
+    this.app = app;
+    this.host = original ? new MemoryHost(original.host) : newHost();
+    this.version = original?.version ?? '1';
+    this.transcript = original?.transcript ?? '';
+  }
+
+  /** An app that has the releases 1 and 2. */
+  static async deployed(app: App): Promise<Simulation> {
+    const simulation = new Simulation(app);
+    for (const line of ['deploy 1', 'deploy 2']) await simulation.succeed(line);
+    simulation.transcript = '';
+    return simulation;
+  }
+
+  fork(): Simulation {
+    return new Simulation(this.app, this);
+  }
+
+  error(problem: string, cause?: unknown): Error {
+    return new Error(`${problem}\n${this.transcript}`, { cause });
+  }
+
+  prune(): void {
+    this.transcript += '$ docker image prune -af\n';
+    this.host.images.prune();
+    addOwnImages(this.host);
+  }
+
+  /** Records a fault, and applies it if it concerns the host. */
+  strike({ kind, after }: Fault, call: string): void {
+    this.transcript += `* ${kind} at call ${after} (${call})\n`;
+    if (kind === 'reboot') this.host.reboot();
+  }
+
+  async succeed(line: string): Promise<Outcome> {
+    const outcome = await this.run({ line });
+    if (outcome.code !== 'done') throw this.error(`\`${line}\` failed with ${outcome.code}`);
+    return outcome;
+  }
+
+  async run(step: Step): Promise<Outcome> {
+    return (await this.together([step]))[0] as Outcome;
+  }
+
+  /** Runs commands as if on separate machines. @throws Error if an engine call violates an invariant */
+  async together(steps: readonly Step[]): Promise<Outcome[]> {
+    this.#endLockHolder();
+    this.host.advanceTo(this.host.now + PAUSE_MS);
+    const [clock, nodes] = [new VirtualClock(this.host.now), new MemoryNodes(this.host)];
+    try {
+      return await clock.run(Promise.all(steps.map((step) => this.#start(step, clock, nodes))));
+    } catch (error) {
+      throw this.error((error as Error).message, error);
+    } finally {
+      this.failingMs = nodes.failingMs;
+    }
+  }
+
+  /** Earlier commands have exited, which spares the next one the wait for their heartbeat. */
+  #endLockHolder(): void {
+    const holder = this.host.find(LOCK)?.labels[LOCK_LABEL]?.replace(/"pid":\d+/, `"pid":${NO_PROCESS}`);
+    if (holder) this.host.update(LOCK, { labels: { [LOCK_LABEL]: holder } });
+  }
+
+  async #start(step: Step, clock: VirtualClock, nodes: MemoryNodes): Promise<Outcome> {
+    await clock.sleep(step.delayMs ?? 0);
+    Simulation.commands += 1;
+    this.transcript += `$ ${step.line}\n`;
+    const line = this.#prepare(step.line);
+    const file = { name: CLUSTER, 'x-rollcall': {}, services: this.app(this.version) };
+    const outcome: Outcome = { code: '', stdout: '', calls: [], changes: 0, lockedMs: 0 };
+    const stderr = { write: (text: string) => (this.transcript += text) };
+    const write = (text: string) => {
+      outcome.stdout += text;
+      if (!line.includes('--json')) stderr.write(text);
+    };
+    outcome.code = await new Promise<string>((exit, abort) => {
+      const engine = memoryEngine(this.host, nodes, this.#link(step, outcome, { clock, nodes, exit, abort }));
+      const { signal } = new AbortController();
+      const host = { clock, signal, stderr, stdout: { write }, connect: async () => engine };
+      runLine(line, file, host).then(exit, abort);
+    });
+    return outcome;
+  }
+
+  /** Does what the user does before a command. @returns the complete command line */
+  #prepare(line: string): string {
+    const [fromFile, checkedOut = this.version] = /^deploy(?: (\w+))?(?= -|$)/.exec(line) ?? [];
+    this.version = checkedOut;
+    const built = fromFile ? checkedOut : /app:(\w+)/.exec(line)?.[1];
+    if (built) addImages(this.host, built);
+    const words = fromFile ? line.replace(fromFile, 'deploy') : line;
+    const watches = /^(deploy|rollback|restart|up)\b/.test(line) && !line.includes('--watch');
+    return watches ? `${words} --watch 1 --ready-limit 5` : words;
+  }
+
+  #link({ line, fault, onCall }: Step, outcome: Outcome, { clock, nodes, exit, abort }: Process): Link {
+    const { host } = this;
+    const isOrdered = /^(deploy( \w+)?|rollback)$/.test(line);
+    let lock: { readonly id: string; readonly since: number } | undefined;
+    const checked = <T>(name: string, effect: () => T): T => {
+      if (READS.test(name)) return effect();
+      const before = new MemoryHost(host);
+      const result = effect();
+      if (result !== undefined && result === host.find(LOCK)?.id)
+        lock = { id: String(result), since: host.now };
+      const holdsLock = lock && before.containers.has(lock.id);
+      if (lock && holdsLock) outcome.lockedMs = Math.max(outcome.lockedMs, host.now - lock.since);
+      const [was, own] = [appContainers(before), appContainers(host)];
+      const isChanged = was.length !== own.length || was.some((each, index) => each !== own[index]);
+      outcome.changes += Number(isChanged);
+      const problem =
+        violation(before, host) ||
+        (isChanged && !holdsLock && 'the app was changed without the lock') ||
+        (isOrdered && startsEarly(before, host) && 'a node was started before its dependency was ready');
+      if (problem) abort(new Error(`${problem}, by ${name}`));
+      return result;
+    };
+    const call = async <T>(name: string, effect: () => T): Promise<T> => {
+      // Unequal latencies interleave concurrent calls.
+      await clock.sleep(LATENCY_MS + ((outcome.calls.length * 7 + name.length) % 5));
+      if (outcome.code) return await new Promise<never>(() => undefined);
+      nodes.advanceTo(clock.now());
+      const index = outcome.calls.push(name) - 1;
+      onCall?.(name, index);
+      if (index !== fault?.after) return checked(name, effect);
+      this.strike(fault, name);
+      if (fault.kind === 'failure')
+        throw new CliError('ENGINE_FAILED', `${name} failed`, { cause: { statusCode: 500 } });
+      if (fault.kind !== 'lost reply') return await new Promise<never>(() => exit('killed'));
+      checked(name, effect);
+      throw new CliError('ENGINE_ABSENT', `the reply to ${name} was lost`, { cause: { code: 'ECONNRESET' } });
+    };
+    return { call, sleep: clock.sleep };
+  }
+}
+
+interface Process {
+  readonly clock: VirtualClock;
+  readonly nodes: MemoryNodes;
+  readonly exit: (code: string) => void;
+  readonly abort: (error: Error) => void;
+}
