@@ -1,6 +1,6 @@
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { cpus, release, totalmem } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { plotSvg } from '@rollcall/churn';
 import { connectEngine } from '@rollcall/engine';
 import { WORKSPACE } from '@rollcall/lab';
@@ -23,6 +23,11 @@ const given = await yargs(hideBin(process.argv))
       default: false,
       describe: 'Run a small smoke test and write the results to .rollcall/bench',
     },
+    program: {
+      type: 'string',
+      coerce: (path: string) => resolve(path),
+      describe: 'Measure another rollcall.js in `link` and write the results to .rollcall/bench',
+    },
   })
   .strictOptions()
   .check(({ _: wanted }) => {
@@ -36,7 +41,7 @@ const given = await yargs(hideBin(process.argv))
 const wanted = given._.length > 0 ? given._.map(String) : names;
 const chosen = parts.filter(({ name }) => wanted.includes(name));
 
-const directory = join(WORKSPACE, given.quick ? '.rollcall/bench' : 'docs');
+const directory = join(WORKSPACE, given.quick || given.program ? '.rollcall/bench' : 'docs');
 const results = join(directory, 'benchmarks');
 await mkdir(results, { recursive: true });
 const from = performance.now();
@@ -46,7 +51,11 @@ const log = (line: string) => {
 const attempts = new Attempts(log);
 for (const part of chosen) {
   await attempts.measure(part.name, async () => {
-    const findings = await part.run({ quick: given.quick, log: (line) => log(`  ${line}`) });
+    const findings = await part.run({
+      quick: given.quick,
+      program: given.program,
+      log: (line) => log(`  ${line}`),
+    });
     // Keep the previous results if this run produced none.
     if (findings.tables.some(({ rows }) => rows.length > 0)) await keep(part, findings);
     if (findings.missing?.length) throw new Error(`could not measure ${findings.missing.join('; ')}`);

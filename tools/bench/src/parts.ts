@@ -3,10 +3,21 @@ import { change } from './change/change.ts';
 import { cli } from './cli/cli.ts';
 import { convergence } from './convergence/convergence.ts';
 import { gossip } from './gossip/gossip.ts';
+import { link } from './link/link.ts';
 import { overhead } from './overhead/overhead.ts';
 import { peers } from './peers/peers.ts';
 import { profile } from './profile/profile.ts';
 import type { Part } from './result.ts';
 
 /** All parts, in the order in which the page shows them. */
-export const parts: readonly Part[] = [peers, cli, convergence, change, gossip, overhead, build, profile];
+export const parts: readonly Part[] = [
+  peers,
+  cli,
+  link,
+  convergence,
+  change,
+  gossip,
+  overhead,
+  build,
+  profile,
+];

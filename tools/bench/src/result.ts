@@ -44,6 +44,8 @@ export function goalWithReason(goal: Omit<Goal, 'reason'>, ifMissed: string): Go
 export interface PartOptions {
   /** Run a small smoke test, whose figures are not meaningful. */
   readonly quick: boolean;
+  /** The `rollcall` command that `link` measures. Default: this workspace's. */
+  readonly program?: string | undefined;
   /** Reports progress. */
   readonly log: (line: string) => void;
 }

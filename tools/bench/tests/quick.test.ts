@@ -1,9 +1,9 @@
 import { parts } from '@rollcall/bench';
 import { expect, it } from 'vitest';
 
-// `build` would repeat the clean build that precedes these tests. `cli` waits for real deploys, which is too
-// slow for CI.
-const tested = parts.filter(({ name }) => name !== 'build' && name !== 'cli');
+// `build` would repeat the clean build that precedes these tests. `cli` and `link` wait for real deploys, which is
+// too slow for CI.
+const tested = parts.filter(({ name }) => !['build', 'cli', 'link'].includes(name));
 
 it.each(tested)('$name runs to its end and has found something', async (part) => {
   const { tables, missing = [] } = await part.run({ quick: true, log: () => {} });

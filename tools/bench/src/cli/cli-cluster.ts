@@ -5,7 +5,7 @@ import { connectEngine } from '@rollcall/engine';
 import { WORKSPACE } from '@rollcall/lab';
 import { outerEnvironment, type Stage, threeFreePorts } from '@rollcall/testkit';
 
-const PROGRAM = join(WORKSPACE, 'packages/cli/bin/rollcall.js');
+export const PROGRAM = join(WORKSPACE, 'packages/cli/bin/rollcall.js');
 
 /** The part of `rollcall ps --json` that the benchmark reads. */
 interface Overview {
