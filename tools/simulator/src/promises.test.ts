@@ -55,6 +55,21 @@ describe('a long job', () => {
     await expectRelease(simulation, 2);
   });
 
+  it('survives a lost reply to the start of its worker', async () => {
+    const simulation = await Simulation.deployed((version) => ({ jobs: WORKER(version).jobs }));
+    const { calls } = await simulation.fork().run({ line: 'deploy 3' });
+    await simulation.run({ line: 'deploy 3', fault: { kind: 'lost reply', after: calls.indexOf('start') } });
+    expect(simulation.host.get('shop-jobs1').state).toBe('running');
+  });
+
+  it('ends the deploy if the lock cannot be taken again afterwards', async () => {
+    const simulation = await Simulation.deployed(APPS['a busy worker with a volume']);
+    const { calls } = await simulation.fork().run({ line: 'deploy 3' });
+    const fault = { kind: 'failure', after: calls.indexOf('reserve', calls.indexOf('signal')) } as const;
+    expect((await simulation.run({ line: 'deploy 3', fault })).code).toBe('CLUSTER_TAKEN_OVER');
+    await checkPsAndRollback(simulation);
+  });
+
   it("does not delay a colleague's rollback", async () => {
     const simulation = await Simulation.deployed(WORKER);
     const outcomes = await simulation.together([{ line: 'deploy 3' }, { line: 'rollback', delayMs: 2_000 }]);
@@ -76,6 +91,15 @@ describe('a rollback', () => {
     const simulation = await Simulation.deployed(DATABASE);
     await simulation.succeed('rollback');
     expect(simulation.transcript).toMatch(/db1 +ready.*s1 +started/s);
+  });
+
+  it('restores nodes before the nodes that depend on them', async () => {
+    const simulation = await Simulation.deployed((version) => {
+      const api = { image: `app:${version}`, deploy: { replicas: 1 }, 'x-rollcall': { port: 80 } };
+      return { api, web: { ...api, depends_on: { api: { condition: 'service_started' } } } };
+    });
+    await simulation.succeed('rollback');
+    expect(simulation.transcript).toMatch(/api2 +drained.*s1 +started/s);
   });
 
   it('does not wait for a database that it leaves alone', async () => {

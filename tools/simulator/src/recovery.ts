@@ -33,7 +33,7 @@ export async function suggestions(simulation: Simulation): Promise<string[] | un
   const { problems } = JSON.parse((await simulation.succeed('ps --json')).stdout);
   const text = problems.map((each: object) => `${Object.values(each).join(': ')}\n`).join('');
   simulation.transcript += text;
-  return text ? [...new Set<string>(text.match(/(?<=`rollcall )[^`]+/g))] : undefined;
+  return text ? [...new Set<string>(text.match(/(?<=`(?:npx )?rollcall )[^`]+/g))] : undefined;
 }
 
 function committed({ host }: Simulation, number?: number): Versions | undefined {
