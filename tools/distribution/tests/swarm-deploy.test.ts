@@ -116,6 +116,7 @@ test('a new image, a new secret and new balancers lose no request', async () => 
     ['one', 2],
     ['two', 2],
   ]);
+  expect(await app.succeed('logs web')).toContain(`${first.nodeOn(worker, 'web')} `);
 });
 
 test('a version that responds with 500 is rolled back', async () => {
