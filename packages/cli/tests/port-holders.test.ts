@@ -120,7 +120,7 @@ it('a balancer that cannot join the cluster accepts no client, and Ctrl-C remove
   const outcomes = await postsDuring([plain], async () => {
     const command = cluster.start('up', '--balancer-image', stranger);
     await until('the stand-in to run HAProxy', async () =>
-      (await cluster.run('logs', 'ha-next', '--tail', 'all')).stdout.includes('Loading success'),
+      (await cluster.run('logs', 'ha-next', '--tail=all', '--current')).stdout.includes('Loading success'),
     );
     const readStatus = async () =>
       (await execIn(container('ha-next'), ['cat', '/run/rollcall/status.json'])).stdout;

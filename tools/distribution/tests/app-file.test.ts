@@ -122,7 +122,7 @@ async function statusesDuring(action: Promise<unknown>): Promise<unknown[]> {
 test('--dry-run prints the plan and creates nothing', async () => {
   const output = await succeed('rollcall deploy --dry-run');
   expect(output).toMatch(
-    /create +ha +balancer; publishes \d+.*\n +create +api +1 node.*\n +run +seed +job\n +create +store +container/,
+    /create +ha +balancer; publishes \d+.*\n +create +store +container.*\n +run +seed +job\n +create +api +1 node/,
   );
   expect((await withName(stage.docker, name)).filter((each) => !each.startsWith('image '))).toEqual([]);
 });
