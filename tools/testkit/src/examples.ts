@@ -15,8 +15,14 @@ export async function copyExample(
 ): Promise<string> {
   const directory = await stage.directory();
   await cp(new URL(`../../../examples/${name}`, import.meta.url), directory, { recursive: true });
-  for (const file of await readdir(directory)) {
-    if (!['Dockerfile', 'compose.yaml'].includes(file)) continue;
+  await substituteImages(directory, substitutes);
+  return directory;
+}
+
+/** Replaces registry images in the Dockerfiles and Compose files below a directory. */
+export async function substituteImages(directory: string, substitutes: Substitutes): Promise<void> {
+  for (const file of await readdir(directory, { recursive: true })) {
+    if (!/(Dockerfile|compose\.ya?ml)$/.test(file)) continue;
     const text = await readFile(join(directory, file), 'utf8');
     const substituted = text.replaceAll(
       /(?<=^FROM |^ +image: )([\w./-]+):[\w.-]+/gm,
@@ -24,7 +30,6 @@ export async function copyExample(
     );
     await writeFile(join(directory, file), substituted);
   }
-  return directory;
 }
 
 /** Builds `examples/NAME`. The stage removes the image, and its wrapped version. @returns the image's name */

@@ -8,7 +8,7 @@ export { ClusterNode, type NodeStatus } from './cluster/node.ts';
 export { condaProgram } from './conda.ts';
 export type { Attached, Health, TestContainer } from './container.ts';
 export { TestkitError, type TestkitErrorCode } from './errors.ts';
-export { buildExample, copyExample } from './examples.ts';
+export { buildExample, copyExample, substituteImages } from './examples.ts';
 export { threeFreePorts } from './free-ports.ts';
 export { dockerCommand, dockerTool, newestDockerRoot } from './hosts/docker-tool.ts';
 export { hostImage, NestedEngine, type NestedEngineOptions, requireSuccess } from './hosts/nested-engine.ts';

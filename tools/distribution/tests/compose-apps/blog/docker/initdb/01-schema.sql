@@ -1,0 +1,2 @@
+CREATE TABLE posts (id SERIAL, title TEXT);
+CREATE TABLE comments (id SERIAL, body TEXT);

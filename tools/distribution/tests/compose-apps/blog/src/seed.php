@@ -1,0 +1,3 @@
+<?php
+$db = require 'database.php';
+$db->exec("INSERT INTO posts (title) VALUES ('Seeded')");
