@@ -6,6 +6,7 @@ import { EXTENSION, engineHost, extensionOf } from './file/extension.ts';
 import { issueProblems } from './file/problems.ts';
 import { Project, type ProjectSession } from './file/project.ts';
 import { boolean, mappingAt } from './file/values.ts';
+import type { Selection } from './find-files.ts';
 
 export interface ClusterLocation {
   readonly name: string;
@@ -34,10 +35,11 @@ interface Identity {
  * @throws CliError `APP_FILE_INVALID`, `COMPOSE_ABSENT`, `COMPOSE_FAILED`, `USAGE`
  */
 export async function locateCluster(
-  { cluster, files }: { readonly cluster: string | undefined; readonly files: readonly string[] },
+  selection: Selection & { readonly cluster: string | undefined },
   session: ProjectSession,
 ): Promise<ClusterLocation> {
-  const project = await Project.find(files, session);
+  const { cluster, file: files } = selection;
+  const project = await Project.find(selection, session);
   if (!project) {
     if (files.length === 0)
       return { name: cluster ?? DEFAULT_CLUSTER, host: undefined, isFromFile: false, services: [] };

@@ -6,6 +6,7 @@ import {
   exposedPorts,
   type ImageConfig,
   type Spec,
+  TITLE,
   variablesOf,
 } from '@rollcall/deploy';
 import { hasRuntime } from '@rollcall/drivers';
@@ -18,6 +19,11 @@ import { withSettings } from './settings/service-settings.ts';
 
 const SETTINGS = 'ROLLCALL_SET';
 const PORT = 'ROLLCALL_PORT';
+/** Rollcall's images have no EXPOSE, because a derived image could not remove it. */
+export const OWN_PORTS: Readonly<Record<string, number>> = {
+  'rollcall/webapp': 3000,
+  'rollcall/static': 8080,
+};
 
 export interface SpecInputs {
   readonly image: PreparedImage;
@@ -62,7 +68,8 @@ export function completeSpec(service: AppService, inputs: SpecInputs): { spec: S
 
 function imagePort(config: ImageConfig): string | undefined {
   const exposed = exposedPorts(config);
-  return variablesOf(config)[PORT] || (exposed.length === 1 ? String(exposed[0]) : undefined);
+  const [only, other] = exposed.length > 0 ? exposed : [OWN_PORTS[config.Labels?.[TITLE] ?? '']];
+  return variablesOf(config)[PORT] || (other === undefined ? only?.toString() : undefined);
 }
 
 /** The file's settings are applied to those in `environment`, or else to the image's. */

@@ -247,10 +247,13 @@ test('a database is not started on a volume that another container writes to', a
 });
 
 test('a key that Rollcall cannot honor is rejected with its file and service', async () => {
-  await write('staging.yaml', 'services:\n  site:\n    ports: ["3000:3000"]\n  db:\n    pid: host\n');
+  await write(
+    'staging.yaml',
+    'services:\n  site:\n    labels: [rollcall.a=b]\n  db:\n    labels: [rollcall.a=b]\n',
+  );
   const output = await run('rollcall deploy -f docker-compose.yml -f staging.yaml');
   expect(output).toMatch(
-    /2 problems \[APP_FILE_INVALID\]\n +staging.yaml: service db: pid .*\n +staging.yaml: service site: ports /,
+    /2 problems \[APP_FILE_INVALID\]\n +staging.yaml: service db: labels .*\n +staging.yaml: service site: labels /,
   );
 });
 

@@ -9,13 +9,14 @@ import {
   SECRETS_DIRECTORY,
   serviceVariable,
 } from '@rollcall/deploy';
-import * as v from 'valibot';
+import type * as v from 'valibot';
 import type { AppService, FileSource } from './app.ts';
 import { extraSettings, plainSettings, runSettings } from './container-settings.ts';
 import {
   EXTENSION,
   extensionOf,
   misspelledExtensions,
+  runsAsNodes,
   type ServiceExtension,
   serviceExtension,
 } from './extension.ts';
@@ -27,7 +28,7 @@ import {
   type ProjectKeys,
   plainKeys,
 } from './keys.ts';
-import { issueProblems, type Problem } from './problems.ts';
+import { type Problem, parseValidKeys } from './problems.ts';
 
 /** Records a problem with a key of the service. */
 type Reject = (key: string, reason: string) => void;
@@ -53,14 +54,14 @@ export function compileService(
   const reject: Reject = (key, reason) =>
     problems.push({ path: [...at, ...key.split('.').filter(Boolean)], reason });
   const parse = <Schema extends v.GenericSchema>(schema: Schema, value: unknown, path: readonly string[]) => {
-    const result = v.safeParse(schema, value, { message: 'has a value that Rollcall cannot read' });
-    problems.push(...issueProblems(result.issues ?? [], path));
-    return result.success ? result.output : undefined;
+    const result = parseValidKeys(schema, value, path);
+    problems.push(...result.problems);
+    return result.output;
   };
-  if (serviceVariable.parse(name) !== name) reject('', `must be ${serviceVariable.allowed}`);
-  if (RESERVED_NAME.test(name)) reject('', 'is reserved for Rollcall: rename the service');
+  const unfit = nameProblem(name, runsAsNodes(definition));
+  if (unfit) reject('', unfit);
   const given = extensionOf(definition);
-  if (given === undefined) {
+  if (!runsAsNodes(definition)) {
     const keys = parse(plainKeys, definition, at);
     return {
       service: keys && plainService(common(name, keys, project, reject), keys, isJob, reject),
@@ -71,6 +72,15 @@ export function compileService(
   const [keys, own] = [parse(nodeKeys, definition, at), parse(serviceExtension, given, [...at, EXTENSION])];
   const base = keys && common(name, keys, project, reject);
   return { service: base && keys && own && nodeService(base, keys, own, reject), problems };
+}
+
+/** A node announces its service in a tag, which limits the length. A plain container's name is only a DNS label. */
+export function nameProblem(name: string, isNode: boolean): string | undefined {
+  if (RESERVED_NAME.test(name)) return 'is reserved for Rollcall: rename the service';
+  if (isNode) return serviceVariable.parse(name) === name ? undefined : `must be ${serviceVariable.allowed}`;
+  return /^[a-z0-9][\w.-]{0,59}$/i.test(name)
+    ? undefined
+    : 'must start with a letter or a digit, and have at most 60 characters';
 }
 
 function common(service: string, keys: CommonKeys, project: ProjectKeys, reject: Reject): AppService {
@@ -187,7 +197,10 @@ function nodeService(base: AppService, keys: NodeKeys, own: ServiceExtension, re
 }
 
 function nodeVariables(env: Environment, keys: NodeKeys, { port, check }: ServiceExtension): Environment {
-  const { expose = [], stop_grace_period: graceMs } = keys;
+  const { ports = [], stop_grace_period: graceMs } = keys;
+  const expose = keys.expose ?? [
+    ...new Set(ports.map(({ target, protocol = 'tcp' }) => `${target}/${protocol}`)),
+  ];
   const exposed = expose.length === 1 ? /^(\d+)(?:\/tcp)?$/.exec(expose.join())?.[1] : undefined;
   return {
     ...(exposed !== undefined && { ROLLCALL_PORT: exposed }),

@@ -121,11 +121,6 @@ describe('a service without x-rollcall', () => {
 });
 
 it.each<[object, object, string]>([
-  [
-    web({ ports: [{ target: 80 }] }),
-    {},
-    'services.web.ports is not supported: clients reach a service through',
-  ],
   [web({ devices: ['/dev/a'] }), {}, 'services.web.devices is not supported'],
   [web({ pre_start: [{}] }), {}, 'services.web.pre_start is not supported: use x-rollcall.before-deploy'],
   [web({ deploy: { placement: { constraints: [] } } }), {}, 'services.web.deploy.placement is not supported'],
@@ -190,6 +185,22 @@ it('reports all problems at once, each with the file that has the key', () => {
     'compose.yaml: service web: pid is not supported: remove it',
     'staging.yaml: service web: ipc is not supported: remove it',
   ]);
+});
+
+it('takes the port of a node from `ports`, and does not publish it', () => {
+  const { spec } = serviceOf(web({ ports: [{ target: 5000, published: '8001' }] })) ?? {};
+  expect([spec?.env['ROLLCALL_PORT'], spec?.extras?.ports]).toEqual(['5000', undefined]);
+});
+
+it('runs a service with `plain` as a plain container, whose name may be long', () => {
+  const name = 'subscription-consumer-for-generic-metrics';
+  const services = { [name]: web({}, { route: '/', plain: true }).web };
+  expect(serviceOf(services, name)).toMatchObject({ role: 'plain' });
+});
+
+it('does not let an invalid key hide a conflict', () => {
+  const services = { ...web({ cpus: 'all' }, { route: '/' }), api: web({}, { route: '/', port: 0 }).web };
+  expect(problemsOf(services).join()).toMatch(/web.cpus .*api.x-rollcall.port .*also a route of web/);
 });
 
 describe('properties', () => {

@@ -3,7 +3,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { CLUSTER_NAME_SYNTAX, isClusterName, withTag } from '@rollcall/deploy';
 import { multiHostRules } from '@rollcall/drivers';
-import * as v from 'valibot';
 import type { ImageSource } from '../images/images.ts';
 import type { App, AppService } from './app.ts';
 import { compileService } from './compile-service.ts';
@@ -15,21 +14,22 @@ import {
   misspelledExtensions,
 } from './extension.ts';
 import { type ProjectKeys, projectKeys } from './keys.ts';
-import { issueProblems, type Problem } from './problems.ts';
+import { type Problem, parseValidKeys } from './problems.ts';
 import { mappingAt } from './values.ts';
 
 /** The app is undefined if there are problems. */
 export interface Compiled {
   readonly app: App | undefined;
+  /** The app without the keys that have problems. It is only good for finding more of them. */
+  readonly partial: App;
   readonly problems: readonly Problem[];
 }
 
 /** @param document the output of `docker compose config` */
 export function compileApp(document: unknown): Compiled {
-  const top = v.safeParse(projectKeys, document, { message: 'has a value that Rollcall cannot read' });
-  const own = v.safeParse(clusterExtension, extensionOf(document) ?? null);
-  // The services are checked even if the top level has problems, so that one run reports all of them.
-  const project = top.success ? top.output : { services: servicesOf(document) };
+  const top = parseValidKeys(projectKeys, document, []);
+  const own = parseValidKeys(clusterExtension, extensionOf(document) ?? null, [EXTENSION]);
+  const [project = { services: servicesOf(document) }, cluster = {}] = [top.output, own.output];
   const { name = '', services: definitions = {}, volumes = {} } = project;
   const jobs = new Set(Object.values(definitions).flatMap(awaitedJobs));
   const compiled = Object.entries(definitions).map(([service, definition]) =>
@@ -37,17 +37,18 @@ export function compileApp(document: unknown): Compiled {
   );
   const services = compiled.flatMap(({ service }) => service ?? []);
   const problems = [
-    ...issueProblems(top.issues ?? [], []),
-    ...issueProblems(own.issues ?? [], [EXTENSION]),
+    ...top.problems,
+    ...own.problems,
     ...misspelledExtensions(document, []),
-    ...(top.success ? projectProblems(top.output) : []),
-    ...(own.success ? [...balancerProblems(own.output), ...unsupportedKeys(own.output)] : []),
+    ...projectProblems(project),
+    ...emptyApp(document),
+    ...balancerProblems(cluster),
+    ...unsupportedKeys(cluster),
     ...compiled.flatMap((each) => each.problems),
-    ...(own.success ? unsupportedNames(own.output, Object.keys(definitions)) : []),
+    ...unsupportedNames(cluster, Object.keys(definitions)),
     ...routeConflicts(services),
     ...buildConflicts(services),
   ];
-  if (problems.length > 0 || !own.success) return { app: undefined, problems };
   const appVolumes = Object.entries(volumes).map(([key, volume]) => ({
     name: volume.name ?? key,
     isExternal: volume.external === true,
@@ -55,11 +56,21 @@ export function compileApp(document: unknown): Compiled {
     driverOptions: volume.driver_opts,
     labels: volume.labels,
   }));
-  return { app: { name, cluster: own.output, services, volumes: appVolumes }, problems };
+  const partial = { name, cluster, services, volumes: appVolumes };
+  return { app: problems.length > 0 ? undefined : partial, partial, problems };
 }
 
 function servicesOf(document: unknown): Record<string, unknown> {
   return mappingAt(mappingAt(document)['services']);
+}
+
+/** A forgotten profile must not deploy what is left of the app. */
+function emptyApp(document: unknown): Problem[] {
+  const services = Object.values(servicesOf(document));
+  if (services.length > 0 && [document, ...services].some((each) => extensionOf(each) !== undefined))
+    return [];
+  const reason = `has no service with ${EXTENSION}: add it to your app's service, or enable that with --profile`;
+  return [{ path: ['services'], reason }];
 }
 
 function awaitedJobs(definition: unknown): string[] {
@@ -69,15 +80,9 @@ function awaitedJobs(definition: unknown): string[] {
     .map(([service]) => service);
 }
 
-function projectProblems({ name = '', networks = {}, services = {} }: ProjectKeys): Problem[] {
+function projectProblems({ name = '', networks = {} }: ProjectKeys): Problem[] {
   const problems: Problem[] = [];
   if (!isClusterName(name)) problems.push({ path: ['name'], reason: `must be ${CLUSTER_NAME_SYNTAX}` });
-  if (Object.values(services).every((each) => extensionOf(each) === undefined)) {
-    problems.push({
-      path: ['services'],
-      reason: `has no service with ${EXTENSION}: add it to your app's service`,
-    });
-  }
   for (const [key, network] of Object.entries(networks)) {
     if (network.external || (key === 'default' && network.name === `${name}_default`)) continue;
     const reason =

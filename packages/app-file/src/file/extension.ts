@@ -22,6 +22,13 @@ export function extensionOf(parent: unknown): unknown {
   return entries.find(([key]) => key.toLowerCase() === EXTENSION)?.[1];
 }
 
+/** `plain` lets a service opt out of an `x-rollcall` that it inherits through an anchor or `extends`. */
+export function runsAsNodes(service: unknown): boolean {
+  const extension = extensionOf(service);
+  const plain = Object.entries(mappingAt(extension)).find(([key]) => key.toLowerCase() === 'plain');
+  return extension !== undefined && v.safeParse(boolean, plain?.[1]).output !== true;
+}
+
 /** Compose accepts any `x-` key, so a typo would silently turn a service into a plain container. */
 export function misspelledExtensions(parent: unknown, at: readonly string[]): Problem[] {
   return Object.keys(mappingAt(parent))
@@ -163,7 +170,7 @@ const settings = v.pipe(
 );
 
 export const serviceExtension = mapping(
-  { route, port: appPort, check, 'before-deploy': command, set: settings },
+  { route, port: appPort, check, 'before-deploy': command, set: settings, plain: boolean },
   true,
 );
 

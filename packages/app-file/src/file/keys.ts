@@ -82,6 +82,18 @@ const common = {
     }),
   ),
   expose: texts,
+  // Nodes do not publish them: they are for `docker compose up`, and clients use the route.
+  ports: v.array(
+    mapping({
+      target: port,
+      published: text,
+      host_ip: text,
+      protocol: text,
+      mode: text,
+      name: text,
+      app_protocol: text,
+    }),
+  ),
   volumes: v.array(volume),
   tmpfs: texts,
   secrets: v.array(fileMount),
@@ -154,9 +166,6 @@ export const nodeKeys = mapping({
       monitor: rejected('use --watch'),
     }),
   }),
-  ports: rejected(
-    'clients reach a service through x-rollcall.route. Keep ports for development in a separate file',
-  ),
   hostname: rejected('each node has its own name'),
   stop_signal: rejected('set STOPSIGNAL in the Dockerfile'),
 });
@@ -169,24 +178,13 @@ export const plainKeys = mapping({
     /^(no|always|unless-stopped|on-failure(:\d{1,6})?)$/.test(policy) ? policy : undefined,
   ),
   deploy: mapping(deploy),
-  ports: v.array(
-    mapping({
-      target: port,
-      published: text,
-      host_ip: text,
-      protocol: text,
-      mode: text,
-      name: text,
-      app_protocol: text,
-    }),
-  ),
   hostname: text,
   stop_signal: text,
 });
 
 export type NodeKeys = v.InferOutput<typeof nodeKeys>;
 export type PlainKeys = v.InferOutput<typeof plainKeys>;
-export type CommonKeys = Omit<NodeKeys | PlainKeys, 'ports' | 'hostname' | 'stop_signal'>;
+export type CommonKeys = Omit<NodeKeys | PlainKeys, 'hostname' | 'stop_signal'>;
 
 const fileDefinitions = v.record(
   v.string(),

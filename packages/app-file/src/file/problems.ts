@@ -1,8 +1,9 @@
 /** What is wrong in an app file, and where. */
 import { relative } from 'node:path';
 import { CliError, counted, msg, suggest, type Text } from '@rollcall/deploy';
-import type * as v from 'valibot';
+import * as v from 'valibot';
 import type { ComposeFile } from '../find-files.ts';
+import { mappingAt } from './values.ts';
 import { parseWritten } from './yaml.ts';
 
 export interface Problem {
@@ -21,6 +22,20 @@ export function issueProblems(issues: readonly v.BaseIssue<unknown>[], at: reado
     path: [...at, ...path.flatMap(({ key }) => (typeof key === 'string' ? [key] : []))],
     reason: message === String(NO_TERMINAL) ? NO_TERMINAL : message,
   }));
+}
+
+/** Parses a mapping. The output omits the keys that have problems, so that later checks can report theirs too. */
+export function parseValidKeys<Schema extends v.GenericSchema>(
+  schema: Schema,
+  value: unknown,
+  at: readonly string[],
+): { output: v.InferOutput<Schema> | undefined; problems: Problem[] } {
+  const result = v.safeParse(schema, value, { message: 'has a value that Rollcall cannot read' });
+  if (result.success) return { output: result.output, problems: [] };
+  const invalid = result.issues.map(({ path }) => path?.[0].key);
+  const valid = Object.entries(mappingAt(value)).filter(([key]) => !invalid.includes(key));
+  const rest = v.safeParse(schema, Object.fromEntries(valid));
+  return { output: rest.success ? rest.output : undefined, problems: issueProblems(result.issues, at) };
 }
 
 /** Returns a line for each problem, with its file, service and key. */

@@ -2,7 +2,7 @@
 import { dirname } from 'node:path';
 import { CliError, type Text } from '@rollcall/deploy';
 import { Compose } from '@rollcall/drivers';
-import { type ComposeFile, findComposeFiles, isAppFile } from '../find-files.ts';
+import { type ComposeFile, findComposeFiles, isAppFile, type Selection } from '../find-files.ts';
 import { EXTENSION, extensionOf } from './extension.ts';
 import { mergedExtensions, withExtensions } from './merge.ts';
 import { invalidFile, type Problem, problemLines } from './problems.ts';
@@ -23,16 +23,16 @@ export class Project {
   readonly #workingDirectory: string;
 
   /**
-   * @param given the files on the command line
    * @returns undefined if there is no Compose file, or it has no `x-rollcall`
    * @throws CliError `COMPOSE_ABSENT`, `COMPOSE_FAILED`
    */
-  static async find(given: readonly string[], session: ProjectSession): Promise<Project | undefined> {
+  static async find(selection: Selection, session: ProjectSession): Promise<Project | undefined> {
     const { signal, directory = process.cwd() } = session;
-    const { files, directory: found } = await findComposeFiles(given, directory);
+    const { files, directory: found, envFiles } = await findComposeFiles(selection, directory);
     if (!isAppFile(files)) return undefined;
-    const named = given.length > 0 ? files.map(({ path }) => path) : [];
-    return new Project(files, await Compose.find(named, signal, found), directory);
+    const named = selection.file.length > 0 ? files.map(({ path }) => path) : [];
+    const options = { profile: selection.profile, 'env-file': envFiles };
+    return new Project(files, await Compose.find(named, signal, found, options), directory);
   }
 
   private constructor(files: readonly ComposeFile[], compose: Compose, workingDirectory: string) {

@@ -17,7 +17,7 @@ export async function remainingProblems(
   session: ProjectSession,
 ): Promise<readonly Text[]> {
   try {
-    const project = await Project.find(files, session);
+    const project = await Project.find({ file: files }, session);
     if (!project) return [];
     const { document } = await project.read();
     const { app, problems } = compileApp(document);

@@ -20,7 +20,7 @@ export async function findSources(
   directory: string,
   given: readonly string[],
 ): Promise<[Source, ...Source[]]> {
-  const [found, ...overrides] = (await findComposeFiles(given, directory)).files;
+  const [found, ...overrides] = (await findComposeFiles({ file: given }, directory)).files;
   const hasDockerfile = existsSync(join(directory, 'Dockerfile'));
   // A Compose file in a parent directory may belong to another project.
   const isElsewhere = found && given.length === 0 && relative(directory, found.path).startsWith('..');

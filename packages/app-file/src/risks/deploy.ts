@@ -107,7 +107,7 @@ function whyUnlisted(service: string, { files }: Project): string {
     ({ text }) => mappingAt(mappingAt(mappingAt(parseWritten(text))['services'])[service])['profiles'] ?? [],
   );
   return profiles.length > 0
-    ? `COMPOSE_PROFILES does not include ${profiles.join(' or ')}`
+    ? `COMPOSE_PROFILES does not include ${profiles.join(' or ')}, nor does --profile`
     : 'the file does not have it';
 }
 

@@ -22,15 +22,17 @@ import {
 } from '@rollcall/drivers';
 import { change } from './change.ts';
 import type { FileDeployOptions } from './deploy-file.ts';
+import type { clusterOptions } from './options/common-options.ts';
+import type { ValuesOf } from './options/options.ts';
 import type { CommandHost } from './parser/command.ts';
 
 /** @param named if empty, all services with an app are deployed */
 export async function deployComposed(
   named: readonly string[],
-  options: FileDeployOptions & { readonly file: readonly string[] },
+  options: FileDeployOptions & ValuesOf<typeof clusterOptions>,
   host: CommandHost,
 ): Promise<void> {
-  const program = await Compose.find(options.file, host.signal);
+  const program = await Compose.find(options.file, host.signal, undefined, options);
   const definition = parseProject(
     await program.run(['config', '--format', 'json', ...named], options.cluster),
   );

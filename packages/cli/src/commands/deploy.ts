@@ -90,11 +90,11 @@ export const deploy = defineCommand({
   locks: true,
   async run(values, host) {
     rejectConflictingOptions(values);
-    const { image: imageName, services = [], compose, file, order } = values;
+    const { image: imageName, services = [], compose, order } = values;
     if (compose) return await deployComposed([imageName ?? [], services].flat(), values, host);
     const { service = DEFAULT_SERVICE, 'at-a-time': atATime } = values;
     if (imageName === undefined) return await deployFile(await requireProject(values, host), values, host);
-    const location = await locateCluster({ cluster: values.cluster, files: file }, host);
+    const location = await locateCluster(values, host);
     const driver = await openClusterAt(location, host);
     const found = await driver.read();
     await rejectServiceAsImage(imageName, service, location.services, found.engine);
@@ -126,10 +126,10 @@ export const deploy = defineCommand({
 
 /** @throws CliError `USAGE` if there is no app file */
 async function requireProject(
-  { file, service }: ValuesOf<typeof options>,
+  { service, ...selection }: ValuesOf<typeof options>,
   host: CommandHost,
 ): Promise<Project> {
-  const project = service === undefined ? await Project.find(file, host) : undefined;
+  const project = service === undefined ? await Project.find(selection, host) : undefined;
   if (project) return project;
   throw new CliError('USAGE', 'IMAGE is missing', {
     advice:

@@ -55,7 +55,7 @@ export const down = defineCommand({
   locks: true,
   async run(values, host) {
     const { service, volumes } = values;
-    const location = await locateCluster({ cluster: values.cluster, files: values.file }, host);
+    const location = await locateCluster(values, host);
     const driver = await openClusterAt(location, host);
     const found = await driver.read();
     await rejectComposeCluster(found);

@@ -11,10 +11,10 @@ import type { CommandHost } from './parser/command.ts';
  * command that changes it holds its lock from here on.
  */
 export async function openCluster(
-  { cluster, file }: ValuesOf<typeof clusterOptions>,
+  values: ValuesOf<typeof clusterOptions>,
   host: CommandHost,
 ): Promise<Driver> {
-  return await openClusterAt(await locateCluster({ cluster, files: file }, host), host);
+  return await openClusterAt(await locateCluster(values, host), host);
 }
 
 export async function openClusterAt(location: ClusterLocation, host: CommandHost): Promise<Driver> {

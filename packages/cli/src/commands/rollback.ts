@@ -48,7 +48,7 @@ export const rollback = defineCommand({
   locks: true,
   async run(values, host) {
     const { stdout, progress } = host;
-    const location = await locateCluster({ cluster: values.cluster, files: values.file }, host);
+    const location = await locateCluster(values, host);
     const driver = await openClusterAt(location, host);
     const found = await requireCluster(await driver.read());
     requireBalancer(found);

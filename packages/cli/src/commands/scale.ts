@@ -46,7 +46,7 @@ export const scale = defineCommand({
   locks: true,
   async run(values, host) {
     const { nodes: count, service } = values;
-    const location = await locateCluster({ cluster: values.cluster, files: values.file }, host);
+    const location = await locateCluster(values, host);
     const driver = await openClusterAt(location, host);
     const found = await requireCluster(await driver.read());
     requireBalancer(found);

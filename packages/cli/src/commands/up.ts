@@ -84,7 +84,10 @@ export const up = defineCommand({
     ...group('Rollout options', { ...rolloutOptions, 'renew-anon-volumes': renewAnonVolumes }),
     'dry-run': dryRun,
     yes,
-    ...clusterOptions,
+    // --env-file is the nodes' here.
+    cluster: clusterOptions.cluster,
+    file: clusterOptions.file,
+    profile: clusterOptions.profile,
   },
   examples: [
     ['Start two nodes of your app on http://127.0.0.1:8080', 'rollcall up --image my-app:1'],
@@ -113,7 +116,10 @@ export const up = defineCommand({
   ],
   locks: true,
   async run(values, host) {
-    const location = await locateCluster({ cluster: values.cluster, files: values.file }, host);
+    const location = await locateCluster(
+      { cluster: values.cluster, file: values.file, profile: values.profile },
+      host,
+    );
     const driver = await openClusterAt(location, host);
     requireSingleHost(driver, 'up');
     const found = await driver.read();

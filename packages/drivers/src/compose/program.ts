@@ -29,6 +29,12 @@ interface Config {
   readonly warnings: string[];
 }
 
+/** Compose's options that select the services and the variables of a project. */
+interface ComposeOptions {
+  readonly profile?: readonly string[] | undefined;
+  readonly 'env-file'?: readonly string[] | undefined;
+}
+
 /** The user's own `docker compose`. */
 export class Compose {
   readonly #program: readonly [string, ...string[]];
@@ -42,12 +48,21 @@ export class Compose {
    * @param directory its working directory, if that differs from this process's
    * @throws CliError `COMPOSE_ABSENT`
    */
-  static async find(files: readonly string[], signal: AbortSignal, directory?: string): Promise<Compose> {
+  static async find(
+    files: readonly string[],
+    signal: AbortSignal,
+    directory?: string,
+    options: ComposeOptions = {},
+  ): Promise<Compose> {
+    const flags = (['profile', 'env-file'] as const).flatMap((name) =>
+      (options[name] ?? []).flatMap((value) => [`--${name}`, value]),
+    );
     const tried: string[] = [];
     for (const program of PROGRAMS) {
       const version = await versionOf(program, signal);
       const command = program.join(' ');
-      if (version !== undefined && !isTooOld(version)) return new Compose(program, files, signal, directory);
+      if (version !== undefined && !isTooOld(version))
+        return new Compose([...program, ...flags], files, signal, directory);
       tried.push(version === undefined ? `\`${command}\` was not found` : `\`${command}\` is ${version}`);
     }
     throw new CliError('COMPOSE_ABSENT', `Docker Compose 2 or newer is required: ${tried.join(', ')}`, {

@@ -18,6 +18,7 @@ import {
   type Option,
   type OptionHelp,
   pairs,
+  repeated,
   single,
   type ValueHelp,
 } from './options.ts';
@@ -41,6 +42,18 @@ export const clusterOptions = {
     alias: 'f',
     parse: (given = []) => given,
   } satisfies Option<readonly string[]>,
+  profile: list(
+    single({
+      description: 'Compose profile to enable',
+      placeholder: 'NAME',
+      defaultText: 'COMPOSE_PROFILES',
+      allowed: 'a profile name, or "*" for all',
+      read: (text) => (/^(\w[\w.-]*|\*)$/.test(text) ? text : undefined),
+    }),
+  ),
+  'env-file': repeated(
+    filePath({ description: "File with the Compose file's variables", defaultText: '.env' }),
+  ),
 };
 
 export const node = single({

@@ -23,7 +23,7 @@ export async function completeNames(words: readonly string[], host: Host): Promi
   try {
     const at = rest.findIndex((word) => CLUSTER_OPTIONS.includes(word));
     const cluster = at < 0 || isCluster ? undefined : rest[at + 1];
-    const location = await locateCluster({ cluster, files: [] }, host);
+    const location = await locateCluster({ cluster, file: [] }, host);
     const engine = await connectToCluster(location, host);
     if (isCluster) return clusterNames(await engine.containers());
     const found = await requireAnyNodes(await readCluster({ name: location.name, engine }));

@@ -92,7 +92,7 @@ const repeatedOptions = commands
   .filter(
     (entry, index, all) => all.findIndex(isSame(entry)) === index && all.filter(isSame(entry)).length >= 3,
   );
-const clusterOptions = repeatedOptions.filter(({ term }) => /--(cluster|file) /.test(term));
+const clusterOptions = repeatedOptions.filter(({ term }) => /--(cluster|file|profile|env-file) /.test(term));
 const sharedOptions = repeatedOptions.filter((entry) => !clusterOptions.includes(entry));
 
 /** An option that only removes a value of a repeatable option needs no row of its own. */
@@ -145,7 +145,7 @@ it('docs/reference/cli.md matches the command definitions', async () => {
     index.join('\n'),
     entryTable('Global option', globalOptions),
     'Results go to stdout. Progress, warnings and errors go to stderr. See also the [exit codes](errors.md#cli-exit-codes).',
-    `Every command except ${new Intl.ListFormat('en-GB').format(withoutCluster)} accepts these options, although \`-f\` means \`--follow\` in \`logs\`:`,
+    `Every command except ${new Intl.ListFormat('en-GB').format(withoutCluster)} accepts these options, although \`-f\` means \`--follow\` in \`logs\`, and \`up\` has its own \`--env-file\`:`,
     entryTable('Option', clusterOptions),
     ...commands.flatMap((command) => [
       `## rollcall ${commandName(command)}`,

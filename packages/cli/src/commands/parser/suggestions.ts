@@ -49,7 +49,8 @@ export class Suggestions {
 function parseSelection(words: readonly string[]): Selection {
   const command = findCommand(words[0]);
   const options = Object.entries(command ? namedOptions(command) : clusterOptions).filter(
-    ([name]) => name in clusterOptions,
+    // `up` has an --env-file with another meaning.
+    ([, { parse }]) => Object.values(clusterOptions).some((each) => each.parse === parse),
   );
   const names = options.map(([name]) => name);
   const parsed = Parser([...words], {
