@@ -146,6 +146,15 @@ static void make_scandir(void) {
   link_to_built(BUILT_SCANDIR, "");
 }
 
+/* Compose's stop_signal replaces the STOPSIGNAL that the app's image had. */
+static void set_stop_signal(void) {
+  const char *name = getenv("X_ROLLCALL_STOP_SIGNAL"), *path = SCANDIR "/app/down-signal";
+  if (!name || access(SCANDIR "/app", F_OK) != 0) return;
+  unlink(path);
+  FILE *file = fopen(path, "we");
+  if (!file || fprintf(file, "%s\n", name) < 0 || fclose(file) != 0) fail(path);
+}
+
 /* Lets a service start without waiting for the handler to prepare the node. */
 static void start_at_once(const char *service) {
   char path[PATH_MAX];
@@ -291,6 +300,7 @@ int main(int count, char **words) {
   signal(SIGQUIT, end);
   make_places();
   make_scandir();
+  set_stop_signal();
   each_service_at_once(PLAIN, start_at_once);
   provide_home();
   keep_environment();

@@ -104,7 +104,6 @@ export {
   isScalable,
   liveBalancers,
   type Published,
-  plainAliases,
   portsOf,
   type Spec,
   statsAddress,
@@ -112,9 +111,10 @@ export {
 } from './model/container.ts';
 export { DEFAULT_CLUSTER, MAX_NODES, READY_TIMEOUT_SECONDS, WATCH_SECONDS } from './model/defaults.ts';
 export { differences } from './model/differences.ts';
+export { containerEndpoints, type Endpoint, isNamedWorker, serviceEndpoints } from './model/endpoints.ts';
 export type { EngineContainer } from './model/engine-container.ts';
 export { CliError, type CliErrorCode, CommandExit, EXIT, Interruption } from './model/errors.ts';
-export { type ExtraSettings, restartPolicyOf } from './model/extra-settings.ts';
+export { type ContainerHook, type ExtraSettings, restartPolicyOf } from './model/extra-settings.ts';
 export {
   commandOf,
   ENTRYPOINT_LABEL,
@@ -170,6 +170,7 @@ export {
   writtenSources,
 } from './model/mounts.ts';
 export { balancerName, CLUSTER_NAME_SYNTAX, isClusterName, STAND_IN } from './model/names.ts';
+export type { NetworkDefinition, ServiceNetwork } from './model/network-settings.ts';
 export {
   bindText,
   boundAddresses,
@@ -199,6 +200,7 @@ export {
 } from './model/one-off.ts';
 export { ORDERS, type Order } from './model/order.ts';
 export { buildOf, isInUse, ownName, shortName, TITLE } from './model/own-images.ts';
+export { hostConfigWith } from './model/peers.ts';
 export { pinsOf } from './model/pins.ts';
 export {
   addressOf,

@@ -100,17 +100,28 @@ export interface ExecResult extends Output {
   readonly exitCode: number;
 }
 
+interface ExecSettings {
+  readonly user?: string;
+  /** `NAME=VALUE` */
+  readonly env?: string[];
+  readonly workingDirectory?: string;
+  readonly privileged?: boolean;
+}
+
 /** Runs a command in a container, without a shell, and waits for it to exit. */
 export async function execIn(
   container: Container,
   command: readonly string[],
-  { user }: { readonly user?: string } = {},
+  { user, env, workingDirectory, privileged }: ExecSettings = {},
 ): Promise<ExecResult> {
   const exec = await container.exec({
     Cmd: [...command],
     AttachStdout: true,
     AttachStderr: true,
     ...(user !== undefined && { User: user }),
+    Env: env,
+    WorkingDir: workingDirectory,
+    Privileged: privileged,
   });
   const output = await outputOf((await exec.start({})) as Readable);
   return { ...output, exitCode: await exitCodeOf(exec) };

@@ -95,6 +95,11 @@ function containerEffects(host: MemoryHost): Effects<Engine> {
       const test = host.images.byId.get(host.find(id)?.imageId ?? '')?.config.Healthcheck?.Test;
       return test ? { status: 'starting', command: test.slice(1), timeoutMs: 30_000 } : undefined;
     },
+    networks: () => [...host.networks].map(([name, labels]) => ({ id: name, name, labels })),
+    removeNetwork: (id) => void host.networks.delete(id),
+    connect: (network, id) => host.update(id, { networks: [...host.get(id).networks, network] }),
+    disconnect: (network, id) =>
+      host.update(id, { networks: host.get(id).networks.filter((each) => each !== network) }),
     network(name) {
       const labels = host.networks.get(name);
       return labels && { id: name, name, labels };

@@ -1,6 +1,7 @@
 /** The state of a Docker host. Its records are immutable, so a copy is cheap. */
 import {
   CliError,
+  containerEndpoints,
   containerLabels,
   containerName,
   type DesiredContainer,
@@ -105,7 +106,10 @@ export class MemoryHost {
       return { type: 'volume', source, path, isWritable: !isReadOnlyVolume(volume) };
     });
     const policy = oneOff ? 'no' : restartPolicyOf(spec.extras);
-    this.update(id, { desired, env, mounts, policy, networks: [cluster] });
+    const networks = containerEndpoints(desired, cluster)
+      .slice(0, 1)
+      .map(({ network }) => network);
+    this.update(id, { desired, env, mounts, policy, networks });
     return id;
   }
 

@@ -37,7 +37,7 @@ export interface Outcome {
 }
 
 /** The invariants are checked after all other calls. */
-const READS = /^(containers|life|health|exec|creation|network|exists|finishedImage|image\w+|read\w+)$/;
+const READS = /^(containers|life|health|exec|creation|networks?|exists|finishedImage|image\w+|read\w+)$/;
 const LATENCY_MS = 50;
 const PAUSE_MS = 1_000;
 /** Linux gives no process an ID above 2^22. */

@@ -1,7 +1,10 @@
 import type { DockerVariables, ExecConnection } from '@rollcall/docker';
 import type { ContainerState, DesiredContainer, Environment, HostPort } from '../model/container.ts';
+import type { Endpoint } from '../model/endpoints.ts';
 import type { EngineContainer } from '../model/engine-container.ts';
+import type { ContainerHook } from '../model/extra-settings.ts';
 import type { Mount } from '../model/mounts.ts';
+import type { NetworkDefinition } from '../model/network-settings.ts';
 import type { ImageStore } from './image-store.ts';
 import type { Processes } from './processes.ts';
 import type { VolumeStore } from './volume-store.ts';
@@ -18,6 +21,8 @@ export interface EngineNetwork {
   readonly id: string;
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
+  /** As the engine reports it, with its defaults. */
+  readonly definition?: NetworkDefinition;
 }
 
 export interface ContainerLife {
@@ -110,6 +115,7 @@ export interface Engine extends ImageStore {
   /** Set if the engine stores the cluster's gossip key. Otherwise, only the containers have it. */
   gossipKey?(): Promise<string>;
   containers(): Promise<EngineContainer[]>;
+  networks(): Promise<EngineNetwork[]>;
   network(name: string): Promise<EngineNetwork | undefined>;
   /** Returns a container's network mode: a network name, `host`, `none` or `container:ID`. */
   networkMode(id: string): Promise<string>;
@@ -122,10 +128,13 @@ export interface Engine extends ImageStore {
   hostIpv6(imageId: string): Promise<HostIpv6>;
   /** Returns the names of the running containers in a network. */
   networkUsers(id: string): Promise<string[]>;
-  /** @param ipv6Subnet makes the network dual-stack */
-  createNetwork(name: string, labels: Readonly<Record<string, string>>, ipv6Subnet?: string): Promise<void>;
+  createNetwork(
+    name: string,
+    labels: Readonly<Record<string, string>>,
+    definition?: NetworkDefinition,
+  ): Promise<void>;
   removeNetwork(id: string): Promise<void>;
-  connect(network: string, containerId: string, aliases?: readonly string[]): Promise<void>;
+  connect(network: string, containerId: string, endpoint?: Omit<Endpoint, 'network'>): Promise<void>;
   /** Does nothing if the network or the container no longer exists, or if they are not connected. */
   disconnect(network: string, containerId: string): Promise<void>;
   /** Returns a container's initial configuration; undefined if it no longer exists. */
@@ -178,7 +187,11 @@ export interface Engine extends ImageStore {
   /** Starts a command with an open stdin, without a shell. Returns undefined if the container is not running. */
   openExec(id: string, command: readonly string[]): Promise<ExecConnection | undefined>;
   /** Runs a command to completion, without a shell. Returns undefined if the container is not running. */
-  exec(id: string, command: readonly string[]): Promise<ExecResult | undefined>;
+  exec(
+    id: string,
+    command: readonly string[],
+    options?: Omit<ContainerHook, 'command'>,
+  ): Promise<ExecResult | undefined>;
   /** Streams the lines of stdout and stderr. */
   logs(id: string, options: LogOptions): AsyncIterable<string>;
   /** Streams complete lines of stdout, byte for byte. */

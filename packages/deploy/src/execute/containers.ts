@@ -12,12 +12,13 @@ import {
   type FoundContainer,
   isLive,
   type OneOff,
-  plainAliases,
 } from '../model/container.ts';
+import { containerEndpoints, type Endpoint } from '../model/endpoints.ts';
 import { CliError } from '../model/errors.ts';
 import { restartPolicyOf } from '../model/extra-settings.ts';
 import { isLeaving, leavingContainers, plainContainers } from '../model/labels.ts';
-import { extraNetworks } from '../model/networks.ts';
+import { inheritedNetworks } from '../model/networks.ts';
+import { choosePeers, peerServices } from '../model/peers.ts';
 import { shortImage } from '../model/release-name.ts';
 import { requireRunnable } from '../plan/require-runnable.ts';
 import type { ContainerRef } from '../plan/steps.ts';
@@ -32,9 +33,22 @@ export async function create(container: DesiredContainer, context: DeployContext
   const containers = container.role === 'plain' ? plainContainers(context) : context.containers;
   const imageVolumes = await engine.imageVolumes(container.imageId);
   const volumes = context.renewsVolumes ? {} : inheritedVolumes(container, imageVolumes, containers);
-  const id = await engine.create(name, { ...container, inheritedVolumes: volumes });
+  // An earlier step may have replaced them.
+  const peers =
+    peerServices(container.spec).length > 0 &&
+    choosePeers(container.spec, plainContainers(await context.read()));
+  const id = await engine.create(name, { ...container, inheritedVolumes: volumes, ...(peers && { peers }) });
   try {
-    await prepare(id, container, extraNetworks(container, name, containers), context);
+    const networks = [...(container.spec.networks ?? [])];
+    for (const network of inheritedNetworks(container, name, containers)) {
+      // It may have been removed since the user connected it.
+      if (await engine.network(network)) networks.push(network);
+    }
+    const [, ...endpoints] = containerEndpoints(
+      { ...container, spec: { ...container.spec, networks } },
+      name,
+    );
+    await prepare(id, container, endpoints, context);
     if (container.role === 'balancer') await inheritState(id, context);
   } catch (error) {
     await engine.remove(id);
@@ -47,7 +61,7 @@ export async function create(container: DesiredContainer, context: DeployContext
 async function prepare(
   id: string,
   { role, spec, oneOff }: Pick<FoundContainer, 'role' | 'spec'> & Pick<DesiredContainer, 'oneOff'>,
-  networks: readonly string[],
+  endpoints: readonly Endpoint[],
   { engine, keyFile, secrets }: DeployContext,
 ): Promise<void> {
   // Only the user that the container runs as can read it.
@@ -60,11 +74,7 @@ async function prepare(
   }
   const health = role === 'backend' && spec && !oneOff && healthOverride(spec);
   if (health) await engine.putFile(id, health);
-  const aliases = role === 'plain' && spec && !oneOff ? plainAliases(spec) : [];
-  for (const network of networks) {
-    // A network that the user connected may have been removed since.
-    if (await engine.network(network)) await engine.connect(network, id, aliases);
-  }
+  for (const endpoint of endpoints) await engine.connect(endpoint.network, id, endpoint);
 }
 
 /** Starts a container, and the port holders of a balancer, unless they are running. */
@@ -74,7 +84,8 @@ export async function start(container: FoundContainer, context: StepContext): Pr
   await restoreRestartPolicy(container, context);
   if (isLive(container)) return;
   // The command that created it may have been interrupted before this.
-  const missing = spec?.networks?.filter((network) => !container.networks.includes(network)) ?? [];
+  const endpoints = spec ? containerEndpoints({ ...container, spec }, context.name) : [];
+  const missing = endpoints.slice(1).filter(({ network }) => !container.networks.includes(network));
   await prepare(id, container, missing, context);
   await context.engine.start(id);
   context.progress.done(

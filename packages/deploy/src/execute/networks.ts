@@ -29,7 +29,11 @@ export async function ensureIpv6Network({ name: cluster, engine, progress }: Dep
     `Creating the network ${name}. Docker enables IPv6 forwarding for it, so a host that relies on the kernel's ` +
       'router advertisements needs accept_ra=2.\n',
   );
-  await engine.createNetwork(name, { [CLUSTER_LABEL]: cluster }, uniqueLocalSubnet());
+  await engine.createNetwork(
+    name,
+    { [CLUSTER_LABEL]: cluster },
+    { hasIpv6: true, pools: [{ subnet: uniqueLocalSubnet() }] },
+  );
 }
 
 /** Returns a /64 with a random global ID (RFC 4193). Docker before 27 has no default IPv6 address pool. */

@@ -84,6 +84,8 @@ export interface DesiredContainer {
   readonly isPlaceholder?: true;
   /** Maps container paths to the anonymous volumes of the predecessor, as NAME:PATH. */
   readonly inheritedVolumes?: Readonly<Record<string, string>>;
+  /** Maps services to the IDs of the containers whose namespaces or volumes it uses. */
+  readonly peers?: Readonly<Record<string, string>>;
   /** Makes it a one-off container, which runs a command instead of the service. */
   readonly oneOff?: OneOff;
 }
@@ -121,6 +123,10 @@ export interface FoundContainer {
   readonly mounts: readonly Mount[];
   /** Identifies a container together with its predecessors and successors. It is the ID of the first of them. */
   readonly slot: string;
+  /** The IDs of the containers whose namespaces or volumes it uses. */
+  readonly peerIds?: readonly string[];
+  /** One of those is gone, or the plan replaces it. */
+  readonly losesPeer?: true;
   /** The ports that port holders publish for this balancer; absent if it publishes its ports itself. */
   readonly heldPorts?: readonly HostPort[];
   /** Those of them whose holder is not running; absent if there are none. */
@@ -205,9 +211,4 @@ export function stopSeconds(env: Environment): number {
     (each) => readValue(each, env[each.name] ?? '') ?? each.fallback,
   );
   return parts.reduce((sum, seconds) => sum + seconds, STOP_RESERVE_SECONDS);
-}
-
-/** The names by which other containers reach a plain container. */
-export function plainAliases({ service, extras }: Spec): string[] {
-  return [service ?? [], extras?.aliases ?? []].flat();
 }

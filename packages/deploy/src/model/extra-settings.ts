@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as v from 'valibot';
+import { serviceNetwork } from './network-settings.ts';
 import { ORDERS } from './order.ts';
 
 const words = v.array(v.string());
@@ -24,6 +25,18 @@ const publishedPort = v.object({
   hostPort: v.string(),
 });
 
+const containerHook = v.object({
+  command: words,
+  user: v.exactOptional(v.string()),
+  privileged: v.exactOptional(v.boolean()),
+  workingDirectory: v.exactOptional(v.string()),
+  /** `NAME=VALUE` */
+  env: v.exactOptional(words),
+});
+
+/** A command that runs in a container after it starts, or before it stops. */
+export type ContainerHook = v.InferOutput<typeof containerHook>;
+
 /** The settings that a Compose file can have, and for which `rollcall up` has no option. */
 export const extraSettings = v.object({
   healthcheck: v.exactOptional(healthcheck),
@@ -41,13 +54,26 @@ export const extraSettings = v.object({
   /** How nodes are replaced. A rollback follows both; a restart and an upgrade follow the order. */
   updateOrder: v.exactOptional(v.picklist(ORDERS)),
   updateParallelism: v.exactOptional(v.number()),
+  /** By default, the cluster's network. The spec's own `networks` are added to these. */
+  networks: v.exactOptional(v.array(serviceNetwork)),
+  /** Further names of the service in all its networks. */
+  aliases: v.exactOptional(words),
+  links: v.exactOptional(words),
+  hostname: v.exactOptional(v.string()),
+  domainName: v.exactOptional(v.string()),
+  stopSignal: v.exactOptional(v.string()),
+  tty: v.exactOptional(v.boolean()),
+  stdinOpen: v.exactOptional(v.boolean()),
+  /** Fields of the Engine API's `HostConfig`. `service:NAME` stands for a container: see peers.ts. */
+  hostConfig: v.exactOptional(v.record(v.string(), v.unknown())),
   // Only plain containers have the following.
   ports: v.exactOptional(v.array(publishedPort)),
   restartPolicy: v.exactOptional(v.string()),
-  aliases: v.exactOptional(words),
-  hostname: v.exactOptional(v.string()),
   init: v.exactOptional(v.boolean()),
-  stopSignal: v.exactOptional(v.string()),
+  postStart: v.exactOptional(v.array(containerHook)),
+  preStop: v.exactOptional(v.array(containerHook)),
+  /** It has several containers, each with its own host name. */
+  replicated: v.exactOptional(v.boolean()),
   stopSeconds: v.exactOptional(v.number()),
 });
 
@@ -56,9 +82,13 @@ export type ExtraSettings = v.InferOutput<typeof extraSettings>;
 /** The names of the settings that differ, such as `working directory`. */
 export function extraDifferences(before: ExtraSettings = {}, after: ExtraSettings = {}): string[] {
   const names = Object.keys(extraSettings.entries) as (keyof ExtraSettings)[];
+  const fields = Object.keys({ ...before.hostConfig, ...after.hostConfig }).filter(
+    (field) => !isDeepStrictEqual(before.hostConfig?.[field], after.hostConfig?.[field]),
+  );
   return names
     .filter((name) => !isDeepStrictEqual(before[name], after[name]))
-    .map((name) => name.replace(/[A-Z]/g, (capital) => ` ${capital.toLowerCase()}`));
+    .flatMap((name) => (name === 'hostConfig' ? fields : name))
+    .map((name) => name.replace(/(?<=[a-z])(?=[A-Z])/g, ' ').toLowerCase());
 }
 
 /** The policy of a container with these settings, as for `docker run --restart`. */

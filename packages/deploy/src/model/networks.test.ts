@@ -1,19 +1,16 @@
 import { expect, it } from 'vitest';
-import { extraNetworks } from './networks.ts';
+import { inheritedNetworks } from './networks.ts';
 import { foundBalancer, foundContainer } from './test-containers.ts';
 
 const spec = { image: 'app', env: {}, service: 'web' };
 const found = (node: string, networks: string[], more = {}) =>
   foundContainer(node, { networks: ['rollcall', ...networks], spec: { ...spec, ...more } });
 const networksOf = (desired: object, ...containers: ReturnType<typeof found>[]) =>
-  extraNetworks({ node: 's9', role: 'backend', spec, ...desired }, 'rollcall', containers);
+  inheritedNetworks({ node: 's9', role: 'backend', spec, ...desired }, 'rollcall', containers);
 
-it('a node gets the networks of its spec, and those that its predecessor was connected to by hand', () => {
+it('a node gets the networks that its predecessor was connected to by hand', () => {
   const containers = [found('s1', ['db', 'old'], { networks: ['old'] }), found('s2', [])];
-  expect(networksOf({ slot: 'id-s1', spec: { ...spec, networks: ['new'] } }, ...containers)).toEqual([
-    'new',
-    'db',
-  ]);
+  expect(networksOf({ slot: 'id-s1', spec: { ...spec, networks: ['new'] } }, ...containers)).toEqual(['db']);
   expect(networksOf({ slot: 'id-s2' }, ...containers)).toEqual([]);
 });
 

@@ -1,25 +1,29 @@
 import { isIP, isIPv6 } from 'node:net';
 import type { DesiredContainer, FoundContainer, Published, Spec } from './container.ts';
+import { containerEndpoints } from './endpoints.ts';
 import { newestNode } from './nodes.ts';
 
 /**
- * Returns a new container's networks in addition to the cluster's: those in its spec, and those that the user connected
- * to its predecessor. An additional node follows the newest node of its service.
+ * Returns the networks that the user connected to a new container's predecessor. An additional node follows the newest
+ * node of its service.
  */
-export function extraNetworks(
+export function inheritedNetworks(
   { node, role, slot, spec }: Pick<DesiredContainer, 'node' | 'role' | 'slot' | 'spec'>,
   cluster: string,
   containers: readonly FoundContainer[],
 ): string[] {
-  // A sidecar is in the network of its app.
-  if (spec.app) return [];
   const before =
     containers.find((each) => each.slot === slot) ??
     containers.find((each) => each.node === node && each.role === role) ??
     (spec.service === undefined ? undefined : newestNode(containers, spec.service));
-  const own = [cluster, ...(before?.spec?.networks ?? [])];
-  const byHand = before?.networks.filter((each) => !own.includes(each)) ?? [];
-  return [...new Set([...(spec.networks ?? []), ...byHand])].filter((each) => each !== cluster);
+  const own = [spec, before?.spec ?? spec].map((each) =>
+    containerEndpoints({ node, role, spec: each }, cluster),
+  );
+  // Without endpoints, a container uses the network of the host or of another container.
+  if (!before || own.some((endpoints) => endpoints.length === 0)) return [];
+  return before.networks.filter(
+    (name) => name !== cluster && !own.flat().some(({ network }) => network === name),
+  );
 }
 
 /** The value of `bind` for all IPv4 and all IPv6 addresses. Labels and socket names use it like an address. */

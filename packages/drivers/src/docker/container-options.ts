@@ -4,7 +4,6 @@ import { appEntrypoint } from './app-command.ts';
 import type { ContainerDefaults } from './container-defaults.ts';
 import { createOptions } from './create-options.ts';
 import type { LogConfig } from './log-config.ts';
-import { serviceLinks } from './service-names.ts';
 
 /**
  * The Engine API's options for any container of a cluster. A one-off container has those of its service, except for
@@ -24,11 +23,10 @@ export function containerOptions(cluster: string, container: DesiredContainer, d
     Entrypoint: words,
     Cmd: [],
     Labels: { ...spec.labels, ...oneOffLabels(cluster, oneOff) },
-    // With a plain container's host name, the service's name would resolve to this container.
-    Hostname: container.node,
     Healthcheck: { Test: ['NONE'] },
     ExposedPorts: {},
-    NetworkingConfig: { EndpointsConfig: { [cluster]: serviceLinks(container.spec) } },
+    Tty: false,
+    OpenStdin: false,
     ...(attachment && { Tty: attachment.hasTerminal, AttachStdin: true, OpenStdin: true, StdinOnce: true }),
     HostConfig: {
       ...options.HostConfig,

@@ -5,21 +5,22 @@ import {
   type DesiredContainer,
   type Environment,
   entrypointOf,
+  hostConfigWith,
+  isNamedWorker,
   type Published,
-  plainAliases,
   type RunSettings,
   type Spec,
   shortId,
   stopSeconds,
 } from '@rollcall/deploy';
-import { settings } from '@rollcall/handler';
 import { commandVariables, dropsCmd } from './app-command.ts';
 import { portOptions } from './balancer-ports.ts';
 import type { ContainerDefaults } from './container-defaults.ts';
 import { extraHostOptions, extraOptions, plainOptions } from './extra-options.ts';
 import { logConfig } from './log-config.ts';
 import { mounts } from './mounts.ts';
-import { clusterEndpoint } from './service-names.ts';
+import { firstEndpoint } from './service-names.ts';
+import { signalForS6 } from './wrap-recipe.ts';
 
 /**
  * The Engine API's options for a container of a cluster, without its image.
@@ -38,7 +39,10 @@ export function createOptions(cluster: string, container: DesiredContainer, defa
   const { Volumes, Binds, Tmpfs } = mounts(volumes, spec, defaults.writableDirectories);
   const plain = container.role === 'plain' ? plainOptions(spec) : undefined;
   const hasApp = container.role === 'backend' && !spec.app;
+  const Hostname = hostnameOf(container);
   const variables = {
+    ...(hasApp && Hostname !== node && { ROLLCALL_NODE: node }),
+    ...(hasApp && spec.extras?.stopSignal && { X_ROLLCALL_STOP_SIGNAL: signalForS6(spec.extras.stopSignal) }),
     ...(hasApp && releaseVariable(container)),
     ...env,
     ...(!plain && serviceVariables(spec)),
@@ -46,8 +50,8 @@ export function createOptions(cluster: string, container: DesiredContainer, defa
     ...ports.variables,
     ...(hasApp && commandVariables(spec, defaults.image)),
   };
-  // The names that nodes join through when ROLLCALL_JOIN is not set.
-  const Aliases = plain ? plainAliases(spec) : [...settings.join.fallback, node];
+  const EndpointsConfig = firstEndpoint(cluster, container);
+  const [network] = Object.keys(EndpointsConfig);
   return {
     name: containerName(cluster, node),
     Env: Object.entries(variables).map(([name, value]) => `${name}=${value}`),
@@ -59,7 +63,7 @@ export function createOptions(cluster: string, container: DesiredContainer, defa
     StopTimeout: stopSeconds(env),
     ExposedPorts: Object.fromEntries(Object.keys(ports.bindings).map((port) => [port, {}])),
     HostConfig: {
-      NetworkMode: spec.app ? `container:${spec.app.name}` : cluster,
+      NetworkMode: spec.app ? `container:${spec.app.name}` : network,
       PortBindings: ports.bindings,
       RestartPolicy: { Name: 'unless-stopped' },
       Binds,
@@ -69,17 +73,27 @@ export function createOptions(cluster: string, container: DesiredContainer, defa
       ...ports.hostOptions,
       ...extraHostOptions(spec.extras),
       ...plain?.hostOptions,
+      ...hostConfigWith(container.peers ?? {}, spec),
       // HAProxy listens on port 80 without being root. Docker allows that by default, but Podman does not.
       ...(container.role === 'balancer' && { Sysctls: { 'net.ipv4.ip_unprivileged_port_start': '0' } }),
     },
-    // The engine rejects a host name and aliases for a container that shares another's network.
-    ...(!spec.app && {
-      Hostname: node,
-      NetworkingConfig: { EndpointsConfig: { [cluster]: clusterEndpoint(spec, Aliases) } },
-    }),
+    ...(Hostname !== undefined && { Hostname }),
+    ...(network !== undefined && { NetworkingConfig: { EndpointsConfig } }),
     ...extraOptions(spec.extras),
     ...plain?.options,
   };
+}
+
+/** Undefined for a container that has the name of the host or of another container. */
+function hostnameOf({ node, role, spec, oneOff }: DesiredContainer): string | undefined {
+  const { hostname, replicated, hostConfig = {} } = spec.extras ?? {};
+  const mode = String(hostConfig['NetworkMode']);
+  if (spec.app || mode.includes(':') || hostConfig['UTSMode']) return undefined;
+  if (mode === 'host') return hostname;
+  // Docker resolves a host name to its container, which would then receive calls that are meant for the service.
+  if (oneOff || (role !== 'plain' && !isNamedWorker(spec))) return node;
+  // Some databases store data under their host name, so it does not change with the container.
+  return hostname ?? (role === 'plain' && !replicated ? spec.service : node);
 }
 
 function hostSettings({ memory, cpus, shmSize, readOnly, hosts, capabilities, ulimits }: RunSettings) {

@@ -2,8 +2,10 @@ import { posix } from 'node:path';
 import {
   type ContainerCreation,
   type ContainerHealth,
+  type ContainerHook,
   type ContainerLife,
   type DesiredContainer,
+  type Endpoint,
   type Engine,
   type EngineContainer,
   type EngineNetwork,
@@ -14,6 +16,7 @@ import {
   type HostPort,
   type LogOptions,
   type Mount,
+  type NetworkDefinition,
   parsePlatform,
   type StdoutLine,
   type StdoutOptions,
@@ -36,6 +39,7 @@ import { DockerImageStore } from './docker-image-store.ts';
 import { containerLog, logLines, timedStdout } from './docker-logs.ts';
 import { DockerProcesses } from './docker-processes.ts';
 import { DockerVolumeStore } from './docker-volume-store.ts';
+import { asNetwork, endpointOptions, networkOptions } from './endpoints.ts';
 import { engineError, isNotRunning } from './engine-error.ts';
 import { readHostIpv6 } from './host-ipv6.ts';
 import { asContainer, asHealth, asLife, disposableVolumes } from './inspection.ts';
@@ -67,10 +71,12 @@ export class DockerEngine extends DockerImageStore implements Engine {
     return all.map(asContainer);
   }
 
+  async networks(): Promise<EngineNetwork[]> {
+    return (await this.ask('list its networks', this.docker.listNetworks())).map(asNetwork);
+  }
+
   async network(name: string): Promise<EngineNetwork | undefined> {
-    const all = await this.ask('list its networks', this.docker.listNetworks());
-    const found = all.find((network) => network.Name === name);
-    return found && { id: found.Id, name, labels: found.Labels ?? {} };
+    return (await this.networks()).find((network) => network.name === name);
   }
 
   async networkMode(id: string): Promise<string> {
@@ -127,13 +133,9 @@ export class DockerEngine extends DockerImageStore implements Engine {
   async createNetwork(
     name: string,
     labels: Readonly<Record<string, string>>,
-    ipv6Subnet?: string,
+    definition: NetworkDefinition = {},
   ): Promise<void> {
-    const ipv6 = ipv6Subnet && {
-      EnableIPv6: true,
-      IPAM: { Driver: 'default', Config: [{ Subnet: ipv6Subnet }] },
-    };
-    const options = { Name: name, CheckDuplicate: true, Labels: labels, ...ipv6 };
+    const options = { Name: name, CheckDuplicate: true, Labels: labels, ...networkOptions(definition) };
     await this.ask(`create the network ${name}`, this.docker.createNetwork(options));
   }
 
@@ -141,8 +143,12 @@ export class DockerEngine extends DockerImageStore implements Engine {
     await this.ask('remove a network', this.docker.getNetwork(id).remove());
   }
 
-  async connect(network: string, containerId: string, aliases: readonly string[] = []): Promise<void> {
-    const options = { Container: containerId, EndpointConfig: { Aliases: [...aliases] } };
+  async connect(
+    network: string,
+    containerId: string,
+    endpoint: Omit<Endpoint, 'network'> = {},
+  ): Promise<void> {
+    const options = { Container: containerId, EndpointConfig: endpointOptions(endpoint) };
     const connected = this.docker.getNetwork(network).connect(options);
     await this.ask(`connect a container to the network ${network}`, connected);
   }
@@ -317,8 +323,12 @@ export class DockerEngine extends DockerImageStore implements Engine {
     return await this.#ifRunning(command, openExec(this.docker.getContainer(id), command));
   }
 
-  async exec(id: string, command: readonly string[]): Promise<ExecResult | undefined> {
-    return await this.#ifRunning(command, execIn(this.docker.getContainer(id), command));
+  async exec(
+    id: string,
+    command: readonly string[],
+    options?: Omit<ContainerHook, 'command'>,
+  ): Promise<ExecResult | undefined> {
+    return await this.#ifRunning(command, execIn(this.docker.getContainer(id), command, options));
   }
 
   async #ifRunning<T>(command: readonly string[], running: Promise<T>): Promise<T | undefined> {

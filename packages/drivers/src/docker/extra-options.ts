@@ -2,11 +2,23 @@
 import { type ExtraSettings, healthOptions, restartPolicyOf, type Spec } from '@rollcall/deploy';
 import { restartPolicyOptions } from './restart-policy.ts';
 
+/** Docker's CLI translates this security option; the engine rejects it. */
+const UNMASKED = 'systempaths=unconfined';
+
 /** The options that nodes and plain containers have in common. */
-export function extraOptions({ healthcheck, workingDirectory }: ExtraSettings = {}) {
+export function extraOptions({
+  healthcheck,
+  workingDirectory,
+  domainName,
+  tty,
+  stdinOpen,
+}: ExtraSettings = {}) {
   return {
     ...(healthcheck && { Healthcheck: healthOptions(healthcheck) }),
     ...(workingDirectory !== undefined && { WorkingDir: workingDirectory }),
+    ...(domainName !== undefined && { Domainname: domainName }),
+    // A terminal would merge a node's own log with its app's. This still keeps an app running that exits at the end of its input.
+    ...((tty || stdinOpen) && { OpenStdin: true }),
   };
 }
 
@@ -14,7 +26,8 @@ export function extraHostOptions(extras: ExtraSettings = {}) {
   const { sysctls, securityOptions, dnsServers, groups, privileged, pidsLimit, memoryReservation } = extras;
   return {
     ...(sysctls && { Sysctls: sysctls }),
-    ...(securityOptions && { SecurityOpt: securityOptions }),
+    ...(securityOptions && { SecurityOpt: securityOptions.filter((each) => each !== UNMASKED) }),
+    ...(securityOptions?.includes(UNMASKED) && { MaskedPaths: [], ReadonlyPaths: [] }),
     ...(dnsServers && { Dns: dnsServers }),
     ...(groups && { GroupAdd: groups }),
     ...(privileged && { Privileged: true }),
@@ -24,8 +37,8 @@ export function extraHostOptions(extras: ExtraSettings = {}) {
 }
 
 /** The options in which a plain container differs from a node. */
-export function plainOptions({ command, entrypoint, service = '', extras = {} }: Spec) {
-  const { ports = [], hostname = service, init, stopSignal, stopSeconds = 10 } = extras;
+export function plainOptions({ command, entrypoint, extras = {} }: Spec) {
+  const { ports = [], tty, stdinOpen = false, init, stopSignal, stopSeconds = 10 } = extras;
   const bindings = (target: string) =>
     ports
       .filter((port) => port.target === target)
@@ -34,8 +47,7 @@ export function plainOptions({ command, entrypoint, service = '', extras = {} }:
     options: {
       ...(entrypoint !== undefined && { Entrypoint: [entrypoint] }),
       ...(command && { Cmd: [...command] }),
-      // Some databases store data under their host name, so it does not change with the container.
-      Hostname: hostname,
+      ...(tty && { Tty: true, OpenStdin: stdinOpen }),
       ExposedPorts: Object.fromEntries(ports.map(({ target }) => [target, {}])),
       ...(stopSignal !== undefined && { StopSignal: stopSignal }),
       StopTimeout: stopSeconds,

@@ -1,5 +1,14 @@
 /** The parts of a container's create options that let it make or serve calls by name. */
-import { BALANCERS_ALIAS, type Environment, type Spec, servesNames } from '@rollcall/deploy';
+
+import {
+  BALANCERS_ALIAS,
+  containerEndpoints,
+  type DesiredContainer,
+  type Environment,
+  type Spec,
+  servesNames,
+} from '@rollcall/deploy';
+import { endpointOptions } from './endpoints.ts';
 
 /** The balancer's port for public HTTP. If it serves calls by name, port 80 is for those and must not be published. */
 export function publicWebPort(env: Environment): string {
@@ -12,11 +21,19 @@ export function publishedPortsVariable(env: Environment, ports: readonly string[
   return { ROLLCALL_PUBLISHED_PORTS: [...new Set(ports.map((port) => Number.parseInt(port, 10)))].join(',') };
 }
 
-/** A container's endpoint in the cluster's network. */
-export function clusterEndpoint(spec: Spec, aliases: readonly string[]) {
+/** The endpoint with which a container is created, by network. The Engine API before 1.44 takes only one. */
+export function firstEndpoint(cluster: string, container: DesiredContainer) {
+  const { spec, oneOff } = container;
+  const [first] = containerEndpoints(container, cluster);
+  if (!first) return {};
+  const aliases = [...(first.aliases ?? []), ...(servesNames(spec.env) && !oneOff ? [BALANCERS_ALIAS] : [])];
+  const links = [...(first.links ?? []), ...((first.network === cluster && serviceLinks(spec).Links) || [])];
   return {
-    Aliases: [...aliases, ...(servesNames(spec.env) ? [BALANCERS_ALIAS] : [])],
-    ...serviceLinks(spec),
+    [first.network]: endpointOptions({
+      ...first,
+      ...(aliases.length > 0 && { aliases }),
+      ...(links.length > 0 && { links }),
+    }),
   };
 }
 
@@ -24,6 +41,6 @@ export function clusterEndpoint(spec: Spec, aliases: readonly string[]) {
  * A link is a DNS alias that only this container sees. Docker resolves
  * its target at query time, so it follows the balancers as they are replaced.
  */
-export function serviceLinks({ initialServiceNames, serviceNames = initialServiceNames }: Spec) {
+function serviceLinks({ initialServiceNames, serviceNames = initialServiceNames }: Spec) {
   return serviceNames ? { Links: serviceNames.map((name) => `${BALANCERS_ALIAS}:${name}`) } : {};
 }

@@ -65,7 +65,7 @@ const SIGRTMIN = 34;
  * Docker accepts signal names in any case and with or without SIG, numbers, and real-time offsets. s6 accepts only SIG
  * names and numbers.
  */
-function signalForS6(given: string): string {
+export function signalForS6(given: string): string {
   const name = given.toUpperCase().replace(/^SIG/, '');
   if (/^\d+$/.test(name)) return name;
   const [, from, distance = '0'] = /^RT(MIN|MAX)(?:[+-](\d+))?$/.exec(name) ?? [];
