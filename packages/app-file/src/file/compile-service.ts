@@ -100,7 +100,7 @@ function common(service: string, keys: CommonKeys, project: ProjectKeys, reject:
     dependsOn: Object.entries(dependencies)
       // An optional dependency is absent if its profile is not active.
       .filter(([name]) => Object.hasOwn(project.services ?? {}, name))
-      .map(([name, { condition }]) => ({ service: name, mustBeHealthy: condition === 'service_healthy' })),
+      .map(([name, { condition, restart }]) => ({ service: name, mustBeHealthy: condition === 'service_healthy', ...(restart && { restarts: true as const }) })),
     source: {
       service,
       image: keys.image,

@@ -55,7 +55,13 @@ const deploy = {
     limits: mapping({ memory: bytes, cpus, pids: integer(-1, 2 ** 31) }),
     reservations: mapping({ memory: bytes }),
   }),
-  restart_policy: rejected('use restart'),
+  // On one host, Compose ignores `delay` and `window` too.
+  restart_policy: mapping({
+    condition: only(['none', 'no', 'on-failure', 'any', 'always', 'unless-stopped'], 'must be none, on-failure or any'),
+    max_attempts: integer(0, 999_999),
+    delay: duration,
+    window: duration,
+  }),
 };
 
 const common = {
@@ -71,6 +77,9 @@ const common = {
   entrypoint: texts,
   environment: v.record(v.string(), v.nullable(text)),
   env_file: rejected('this version of Compose does not resolve it; install 2.24 or newer'),
+  restart: scalar('must be no, always, unless-stopped or on-failure', (policy) =>
+    /^(no|always|unless-stopped|on-failure(:\d{1,6})?)$/.test(policy) ? policy : undefined,
+  ),
   depends_on: v.record(
     v.string(),
     mapping({ condition: v.picklist(CONDITIONS), required: boolean, restart: boolean }),
@@ -154,9 +163,6 @@ const common = {
 export const nodeKeys = mapping({
   ...common,
   networks: v.record(v.string(), mapping({})),
-  restart: scalar('is not supported with this value: nodes always restart', (policy) =>
-    /^(always|unless-stopped|on-failure)$/.test(policy) ? policy : undefined,
-  ),
   deploy: mapping({
     ...deploy,
     update_config: mapping({
@@ -174,9 +180,6 @@ export const nodeKeys = mapping({
 export const plainKeys = mapping({
   ...common,
   networks: v.record(v.string(), mapping({ aliases: texts })),
-  restart: scalar('must be no, always, unless-stopped or on-failure', (policy) =>
-    /^(no|always|unless-stopped|on-failure(:\d{1,6})?)$/.test(policy) ? policy : undefined,
-  ),
   deploy: mapping(deploy),
   hostname: text,
   stop_signal: text,
