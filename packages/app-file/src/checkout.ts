@@ -72,7 +72,7 @@ export class Checkout {
 }
 
 /** @returns undefined if the command fails */
-async function git(cwd: string, ...words: string[]): Promise<string | undefined> {
+export async function git(cwd: string, ...words: string[]): Promise<string | undefined> {
   // A partial clone would otherwise fetch an unknown commit, and might prompt for a password.
   const env = { ...process.env, GIT_NO_LAZY_FETCH: '1', GIT_TERMINAL_PROMPT: '0' };
   return await promisify(execFile)('git', words, { cwd, env }).then(

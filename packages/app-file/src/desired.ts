@@ -73,7 +73,9 @@ export async function desiredApp(
   const resolving = app.services.map(async ({ service, role, count, dependsOn }): Promise<Workload[]> => {
     const spec = specs.get(service);
     if (!spec) return [];
-    const imageId = await runningImageId(containersOf({ service, role }, containers), spec.image, engine);
+    const imageId =
+      images.get(service)?.running?.get(service) ??
+      (await runningImageId(containersOf({ service, role }, containers), spec.image, engine));
     const { order = spec.extras?.updateOrder, 'at-a-time': atATime } = options;
     return [{ service, role, count, dependsOn, spec, imageId, strategy: { order, atATime, batches: 'all' } }];
   });

@@ -2,7 +2,7 @@
 
 import { readFile } from 'node:fs/promises';
 import { posix, win32 } from 'node:path';
-import { type Progress, type Provenance, volumeSource } from '@rollcall/deploy';
+import { type BuildRecord, type Progress, type Provenance, volumeSource } from '@rollcall/deploy';
 import * as v from 'valibot';
 import type { Checkout } from './checkout.ts';
 import type { App, AppService, FileSource } from './file/app.ts';
@@ -122,4 +122,5 @@ export interface LoadedApp {
   readonly contents: FileContents;
   readonly checkout: Checkout | undefined;
   readonly provenance: Provenance;
+  readonly builds: readonly BuildRecord[];
 }

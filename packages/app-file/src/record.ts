@@ -45,7 +45,9 @@ export function fileRecord(
       if (changes.length > 0) await markPending(cluster, history.current?.number ?? NO_RELEASE);
     },
     async commit({ read }) {
-      await next.finish(await read(), loaded.provenance, workloads);
+      await history.withBuilds(loaded.builds, async () =>
+        next.finish(await read(), loaded.provenance, workloads),
+      );
       await history.setApp(record);
     },
     // Without a release, the containers stay, and the next run continues.

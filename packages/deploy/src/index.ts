@@ -259,6 +259,7 @@ export { notReady } from './readiness/not-ready.ts';
 export { servingNodes } from './readiness/serving.ts';
 export { untilReady } from './readiness/wait.ts';
 export type { AppRecord, Repository } from './releases/app-record.ts';
+export type { BuildRecord } from './releases/build-record.ts';
 export { withEqualImage } from './releases/equal-images.ts';
 export { History, KEPT_RELEASES } from './releases/history.ts';
 export { NextRelease } from './releases/record.ts';

@@ -24,6 +24,8 @@ export type Docker = Dockerode & {
 /** One event of a pull or a build. */
 export interface ProgressEvent {
   readonly stream?: string;
+  readonly errorDetail?: { readonly message?: string };
+  /** Deprecated since API 1.48, but the only one of the two that some versions of Podman set. */
   readonly error?: string;
   readonly aux?: unknown;
   /** For a pull: the layer, its current step (such as `Downloading`), and that step's progress in bytes. */
@@ -63,12 +65,28 @@ export function dockerAt(variables: DockerVariables): Docker {
 
 const versions = new WeakMap<Docker, Dockerode.DockerVersion>();
 
-/** The engine's version and architecture, as it first reported them to this client. */
+/** The newest Engine API that Rollcall is tested with, that of Docker 28.5. Later ones change fields that it reads. */
+const API_VERSION = '1.51';
+
+/**
+ * The engine's version and architecture, as it first reported them to this client. From then on, the client's requests
+ * specify the API version closest to Rollcall's that the engine supports.
+ */
 export async function versionOf(docker: Docker, abortSignal?: AbortSignal): Promise<Dockerode.DockerVersion> {
   const version =
     versions.get(docker) ?? (await (abortSignal ? docker.version({ abortSignal }) : docker.version()));
   versions.set(docker, version);
+  Object.assign(docker.modem, { version: `v${negotiate(version)}` });
   return version;
+}
+
+function negotiate({
+  ApiVersion = API_VERSION,
+  MinAPIVersion = '',
+}: Partial<Dockerode.DockerVersion>): string {
+  const minor = (version: string) => Number(version.split('.')[1]);
+  if (minor(ApiVersion) < minor(API_VERSION)) return ApiVersion;
+  return minor(MinAPIVersion) > minor(API_VERSION) ? MinAPIVersion : API_VERSION;
 }
 
 function client(options: Dockerode.DockerOptions & { readonly agent?: Agent }): Docker {

@@ -13,7 +13,8 @@ export async function progressError(
   const events = await new Promise<ProgressEvent[]>((resolve, reject) => {
     docker.followProgress(stream, (error, all) => (error ? reject(error) : resolve(all)), onEvent);
   });
-  return events.find(({ error }) => error !== undefined)?.error;
+  const failure = events.find(({ errorDetail, error }) => errorDetail || error !== undefined);
+  return failure && (failure.errorDetail?.message || failure.error || 'the engine gave no reason');
 }
 
 /** BuildKit is part of Docker since 18.09 (API 1.39); Podman has neither it nor its sessions. */

@@ -20,7 +20,7 @@ export { findCredentials } from './credentials.ts';
 export { type NoEngineCode, NoEngineError, SshError, statusOf } from './errors.ts';
 export { engineAt, type FoundEngine, findEngine, usualHosts } from './find-engine.ts';
 export { hasBuildKit, progressError } from './images.ts';
-export { layerArchive, lowerLayers } from './layer-archive.ts';
+export { layerArchive, lowerLayers, moveToLayout } from './layer-archive.ts';
 export { hasContainerdStore, withLocalImages } from './local-images.ts';
 export {
   type Chunks,

@@ -7,6 +7,8 @@
  */
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
+import { mkdir, rename, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { type Pack, pack } from 'tar-stream';
@@ -31,12 +33,29 @@ export function lowerLayers({ config, layers }: SavedImage, count: number): Save
  */
 export function layerArchive(image: SavedImage, name: string, omitted: number): Readable {
   const archive = pack();
-  for (const [path, content] of metadata(image, name)) archive.entry({ name: path }, content);
+  for (const [path, content] of metadata(image, name).files) archive.entry({ name: path }, content);
   addLayers(archive, image.layers.slice(omitted)).then(
     () => archive.finalize(),
     (error: Error) => archive.destroy(error),
   );
   return archive;
+}
+
+/**
+ * Moves an image's files into an OCI layout on the same file system.
+ *
+ * @returns the digest of its manifest
+ * @throws Error if a layer has an invalid digest, which would become a path
+ */
+export async function moveToLayout(image: SavedImage, directory: string): Promise<string> {
+  if (image.layers.some(({ digest }) => !/^sha256:[a-f\d]{64}$/.test(digest)))
+    throw new Error('the saved image has a layer with an invalid digest');
+  const { files, digest } = metadata(image, 'image:latest');
+  await mkdir(join(directory, 'blobs', 'sha256'), { recursive: true });
+  for (const [path, content] of files) await writeFile(join(directory, path), content);
+  for (const [path, file] of new Map(image.layers.map((layer) => [blobPath(layer), layer.file])))
+    await rename(file, join(directory, path));
+  return digest;
 }
 
 async function addLayers(archive: Pack, layers: readonly SavedLayer[]): Promise<void> {
@@ -48,7 +67,7 @@ async function addLayers(archive: Pack, layers: readonly SavedLayer[]): Promise<
   }
 }
 
-function metadata(image: SavedImage, name: string): Map<string, Buffer> {
+function metadata(image: SavedImage, name: string): { files: Map<string, Buffer>; digest: string } {
   const config = descriptor('config', image.config);
   const layers = image.layers.map(({ compression, digest, size }) => ({
     mediaType: `${MEDIA_TYPE}.layer.v1.tar${compression ? `+${compression}` : ''}`,
@@ -58,13 +77,14 @@ function metadata(image: SavedImage, name: string): Map<string, Buffer> {
   const content = json({ schemaVersion: 2, mediaType: `${MEDIA_TYPE}.manifest.v1+json`, config, layers });
   const manifest = descriptor('manifest', content);
   const annotations = { 'io.containerd.image.name': `docker.io/${name}` };
-  return new Map([
+  const files = new Map([
     ['oci-layout', json({ imageLayoutVersion: '1.0.0' })],
     ['index.json', json({ schemaVersion: 2, manifests: [{ ...manifest, annotations }] })],
     ['manifest.json', json([{ Config: blobPath(config), RepoTags: [name], Layers: layers.map(blobPath) }])],
     [blobPath(manifest), content],
     [blobPath(config), image.config],
   ]);
+  return { files, digest: manifest.digest };
 }
 
 function descriptor(kind: 'config' | 'manifest', content: Buffer) {

@@ -1,5 +1,5 @@
 export { canRun, parseArchitecture } from './compose/architecture.ts';
-export { ownBaseImages, requireBaseImages } from './compose/base-images.ts';
+export { baseImages, ownBaseImages, requireBaseImages, type ServiceBuild } from './compose/base-images.ts';
 export { CONDITIONS, parseProject } from './compose/definition.ts';
 export { planComposed, untilReported } from './compose/deploy.ts';
 export { driftWarnings, requireStableNetworks } from './compose/drift.ts';
@@ -29,6 +29,7 @@ export {
   upgradeWarnings,
   warnIfUpgradeDue,
 } from './images/running-builds.ts';
+export { withSavedImage } from './images/ship/saved-image.ts';
 export { shipImage } from './images/ship/ship.ts';
 export { wantedBuild } from './images/wanted-build.ts';
 export {

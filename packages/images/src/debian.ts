@@ -67,15 +67,38 @@ export interface DebianOptions {
 export async function ensureDebian(engine: Engine, options: DebianOptions): Promise<ImageFound> {
   const { tag, progress, prepare } = options;
   const present = await findImage(engine, tag);
-  if (present) return present;
+  if (present) return await completed(engine, present, options);
   const pulled = await useOfficial(engine, tag, progress);
-  if (pulled) return pulled;
+  if (pulled) return await completed(engine, pulled, options);
   await requireSameArchitecture(engine);
   await prepare?.();
-  await importDebian(engine, tag, progress);
-  const made = await findImage(engine, tag);
-  if (made) return made;
-  throw new ImageError('DEBIAN_FAILED', `The engine imported ${tag} but does not have it.`);
+  progress('Building a Debian 13 image from Debian packages (about a minute)');
+  return await importDebian(engine, tag, debianArchive());
+}
+
+/**
+ * A pull into the containerd store skips a layer that an app's image has brought in another compression:
+ * https://github.com/moby/moby/issues/49784. Nothing can be built on the result, but its containers have all files.
+ * Pulling Debian first would not be enough, because an upgrade may need it again after a prune.
+ */
+async function completed(
+  engine: Engine,
+  image: ImageFound,
+  { tag, progress }: DebianOptions,
+): Promise<ImageFound> {
+  const { docker } = engine;
+  const query = { manifests: true, filters: { reference: [tag] } };
+  const [listed] = (await docker.listImages(query)) as {
+    Manifests?: { Kind: string; Available: boolean }[];
+  }[];
+  if (listed?.Manifests?.some(({ Kind, Available }) => Kind === 'image' && Available) ?? true) return image;
+  progress(`Restoring the layer of ${tag} that Docker skipped`);
+  const container = await docker.createContainer({ Image: tag, Cmd: ['bash'] });
+  try {
+    return await importDebian(engine, tag, (await container.export()) as Readable);
+  } finally {
+    await container.remove();
+  }
 }
 
 /** mmdebstrap installs this machine's programs, and the engine would label them with its own architecture. */
@@ -126,10 +149,8 @@ async function pull(engine: Engine, name: string): Promise<string | undefined> {
   }
 }
 
-async function importDebian(engine: Engine, tag: string, progress: (line: string) => void): Promise<void> {
-  progress('Building a Debian 13 image from Debian packages (about a minute)');
+async function importDebian(engine: Engine, tag: string, archive: Readable): Promise<ImageFound> {
   const [repo, version = 'latest'] = tag.split(':');
-  const archive = debianArchive();
   try {
     const stream = await engine.docker.importImage(archive, {
       repo,
@@ -144,6 +165,9 @@ async function importDebian(engine: Engine, tag: string, progress: (line: string
     if (cause instanceof ImageError) throw cause;
     throw new ImageError('DEBIAN_FAILED', `The engine cannot import ${tag}: ${messageOf(cause)}`, { cause });
   }
+  const made = await findImage(engine, tag);
+  if (made) return made;
+  throw new ImageError('DEBIAN_FAILED', `The engine imported ${tag} but does not have it.`);
 }
 
 /**

@@ -9,6 +9,8 @@ const PRINTED = /^\d+\.\d+ (.*)$/;
 
 /** Shows the steps of a build that really run, with their output. A fully cached build shows nothing. */
 export class BuildOutput {
+  /** The instructions of the build, cached or not; undefined unless the builder is BuildKit. */
+  steps: string[] | undefined;
   readonly #progress: Progress;
   /** The steps that have been announced, but not shown, by number. */
   readonly #pending = new Map<string, string>();
@@ -19,7 +21,11 @@ export class BuildOutput {
 
   add(line: string): void {
     const [, step = '', text = ''] = STEP_LINE.exec(line) ?? [];
-    if (INSTRUCTION.test(text)) return void this.#pending.set(step, text);
+    if (step !== '') this.steps ??= [];
+    if (INSTRUCTION.test(text)) {
+      this.steps?.push(text.replace(INSTRUCTION, ''));
+      return void this.#pending.set(step, text);
+    }
     if (text === 'CACHED') return void this.#pending.delete(step);
     const [, printed] = PRINTED.exec(text) ?? [];
     if (printed === undefined && !text.startsWith('DONE')) return;

@@ -1,13 +1,23 @@
 /** Builds a service's image with Compose, on this machine if possible. */
-import { CliError, type Engine, type ImageContent, type LocalImage } from '@rollcall/deploy';
+import {
+  type BuildRecord,
+  CliError,
+  type Engine,
+  type ImageContent,
+  type LocalImage,
+} from '@rollcall/deploy';
 import {
   type Compose,
   type ImageHost,
   ownBaseImages,
+  parseArchitecture,
   requireBaseImages,
+  type ServiceBuild,
   withLinkedBuilds,
 } from '@rollcall/drivers';
+import type { Project } from '../file/project.ts';
 import { BuildOutput } from './build-output.ts';
+import { withLayerCache } from './layer-cache.ts';
 
 /** A cached build is over before this. */
 const QUIET_MS = 3000;
@@ -15,20 +25,18 @@ const QUIET_MS = 3000;
 /** The kernel's message for a program of another architecture, and the builder's for a base image of one. */
 const WRONG_ARCHITECTURE = /exec format error|no match for platform|does not match the specified platform/i;
 
-export interface Build {
-  readonly service: string;
+export interface Build extends ServiceBuild {
   /** The name that Compose gives to the image. */
   readonly image: string;
-  readonly section: Readonly<Record<string, unknown>>;
-  /** As the file spells it. Compose rejects a default platform that is spelled differently. */
-  readonly platform: string | undefined;
-  /** The architecture that the image must have. */
-  readonly architecture: string;
 }
 
 export interface BuildSite {
   readonly name: string;
-  readonly compose: Compose;
+  readonly project: Pick<Project, 'compose' | 'files' | 'read' | 'variable'>;
+  /** The builds of earlier deploys, the newest first. */
+  readonly recorded: readonly BuildRecord[];
+  /** Whether to build every image, without a cache. */
+  readonly rebuilds: boolean;
   /** The cluster's engine. */
   readonly engine: Engine;
   /** The engine that `docker` uses, unless there is none or it is the cluster's. */
@@ -39,19 +47,40 @@ export interface BuiltImage extends LocalImage {
   readonly content: ImageContent;
   /** The engine that has the image. */
   readonly builder: Engine;
+  readonly steps: BuildOutput['steps'];
   /** Removes the build that this one supersedes. */
   cleanUp(): Promise<void>;
 }
 
-/** @throws CliError `BUILD_FAILED`, `IMAGE_ABSENT` */
-export async function buildImage(build: Build, site: BuildSite, host: ImageHost): Promise<BuiltImage> {
-  const { local, engine } = site;
-  const builds = await withLinkedBuilds(build, site.compose, site.name);
+interface Invocation extends BuildSite {
+  readonly compose: Compose;
+  /** The services whose `build.platforms` Compose has to ignore. */
+  readonly singlePlatform: readonly string[];
+}
+
+/**
+ * @param all the builds of the app
+ * @throws CliError `BUILD_FAILED`, `IMAGE_ABSENT`
+ */
+export async function buildImage(
+  build: Build,
+  all: readonly Build[],
+  site: BuildSite,
+  host: ImageHost,
+): Promise<BuiltImage> {
+  const { local, engine, project } = site;
+  const platform = platformOf(build, engine);
+  const builds = await withLinkedBuilds(build, project.compose, site.name);
   const bases = await ownBaseImages(...builds.map(({ section }) => section));
-  const compose = bases.length > 0 ? site.compose.withEngineBuilder() : site.compose;
+  const compose = bases.length > 0 ? project.compose.withEngineBuilder() : project.compose;
+  // Compose would build every listed platform, and it also checks the lists of services that it does not build.
+  const singlePlatform = [...builds, ...all]
+    .filter(({ section }) => section['platforms'])
+    .map(({ service }) => service);
   const buildOn = async (builder: Engine) => {
-    for (const each of builds) await requireBaseImages(each, builder, host);
-    return await runBuild(builder, build, { ...site, compose }, host);
+    for (const each of builds)
+      await requireBaseImages({ ...each, section: { ...each.section, platforms: [] } }, builder, host);
+    return await runBuild(builder, { ...build, platform }, { ...site, compose, singlePlatform }, host);
   };
   if (!local) return await buildOn(engine);
   if ((await local.architecture()) === build.architecture) return await buildOn(local);
@@ -63,6 +92,20 @@ export async function buildImage(build: Build, site: BuildSite, host: ImageHost)
     `  building ${build.service} on ${engine.host}, because this machine cannot build it for ${build.architecture}\n`,
   );
   return await crossBuildOn(engine);
+}
+
+/** As the file spells it, which may include a variant. */
+function platformOf({ service, section, platform, architecture }: Build, engine: Engine): string {
+  const listed = [section['platforms'] ?? `linux/${architecture}`].flat().map(String);
+  const fitting = platform ?? listed.find((each) => parseArchitecture(each) === architecture);
+  if (fitting !== undefined) return fitting;
+  throw new CliError(
+    'BUILD_FAILED',
+    `${service} is built for ${listed.join(', ')}, but ${engine.host} needs ${architecture}`,
+    {
+      advice: `Add linux/${architecture} to \`build.platforms\`. If the server has emulation, set \`platform\` instead.`,
+    },
+  );
 }
 
 /** BuildKit uses a base image that has only another architecture, and labels the result with the requested one. */
@@ -85,20 +128,35 @@ function ignoreWrongArchitecture(error: unknown): undefined {
 
 async function runBuild(
   builder: Engine,
-  { service, image, architecture, platform = `linux/${architecture}` }: Build,
-  { name, compose }: BuildSite,
-  { progress }: ImageHost,
+  { service, image, section, architecture, platform }: Build & { readonly platform: string },
+  { name, project, compose, engine, recorded, rebuilds, singlePlatform }: Invocation,
+  host: ImageHost,
 ): Promise<BuiltImage> {
+  const { progress } = host;
   const previous = await builder.imageId(image);
   const output = new BuildOutput(progress);
-  const timer = setInterval(() => progress.waiting(`the build of ${service}`), QUIET_MS);
-  try {
-    const target = { project: name, engine: builder.variables, platform };
-    await compose.build(service, target, (line) => output.add(line));
-  } finally {
-    clearInterval(timer);
-    progress.end();
-  }
+  const sharesCache =
+    builder !== engine && !['cache_from', 'cache_to', 'no_cache'].some((key) => section[key]);
+  const options = [
+    ...(rebuilds ? ['--no-cache'] : []),
+    ...(sharesCache ? ['--build-arg', 'BUILDKIT_INLINE_CACHE=1'] : []),
+  ];
+  const last =
+    sharesCache && !rebuilds
+      ? recorded.find((each) => each.service === service && !each.isOnServer)
+      : undefined;
+  await withLayerCache({ image, deployed: last?.image, builder, engine }, host, async (cache) => {
+    const text = overrideText(service, singlePlatform, cache);
+    const override = text ? { text, files: project.files.map(({ path }) => path) } : undefined;
+    const timer = setInterval(() => progress.waiting(`the build of ${service}`), QUIET_MS);
+    try {
+      const target = { project: name, engine: builder.variables, platform, options, override };
+      await compose.build(service, target, (line) => output.add(line));
+    } finally {
+      clearInterval(timer);
+      progress.end();
+    }
+  });
   const [built, content] = await Promise.all([builder.finishedImage(image), builder.imageContent(image)]);
   if (!built || !content) {
     throw new CliError(
@@ -122,7 +180,23 @@ async function runBuild(
   const cleanUp = async () => {
     if (previous !== undefined && previous !== built.id) await removeIfDangling(builder, previous);
   };
-  return { ...built, content, builder, cleanUp };
+  return { ...built, content, builder, steps: output.steps, cleanUp };
+}
+
+/** A Compose file with the settings that `docker compose build` has no options for; undefined without any. */
+function overrideText(
+  service: string,
+  singlePlatform: readonly string[],
+  cache: string | undefined,
+): string | undefined {
+  const keys = new Map(singlePlatform.map((each) => [each, ['platforms: !reset []']]));
+  if (cache)
+    keys.set(service, [
+      ...(keys.get(service) ?? []),
+      `cache_from: [${JSON.stringify(cache).replaceAll('$', '$$$$')}]`,
+    ]);
+  const lines = [...keys].map(([each, list]) => `  "${each}": { build: { ${list.join(', ')} } }\n`);
+  return lines.length > 0 ? `services:\n${lines.join('')}` : undefined;
 }
 
 /** The classic image store keeps an image whose tag has moved to a new build. One with a digest may have been pulled. */

@@ -1,19 +1,18 @@
-/** Prepares an image that the file builds. */
+/** Brings a finished build to the cluster's engine. */
 import { CliError, type Engine, namesRegistry, releaseName, withTag } from '@rollcall/deploy';
 import { type ImageHost, shipImage, tryPull } from '@rollcall/drivers';
-import { type Build, type BuildSite, type BuiltImage, buildImage } from './build.ts';
+import type { Build, BuildSite, BuiltImage } from './build.ts';
 import type { PendingImage } from './pending-image.ts';
 
 const LOGIN_ADVICE = 'Run `docker login` on this machine, or remove `image` to deploy without a registry.';
 
-/** @throws CliError `BUILD_FAILED`, `IMAGE_ABSENT` */
 export async function prepareBuiltImage(
   build: Build,
+  built: BuiltImage,
   site: BuildSite,
   host: ImageHost,
 ): Promise<PendingImage> {
   const { engine } = site;
-  const built = await buildImage(build, site, host);
   const { builder, id, config, cleanUp } = built;
   const { image } = build;
   const name = releaseName(site.name, built.content.digest);

@@ -22,6 +22,13 @@ it.each<[string, Partial<ImageFacts>, ImageRoute]>([
     { present: two, local: one, origin: 'unknown', pull: 'always' },
     'keep',
   ],
+  ['an unconfirmed copy of another architecture', { local: arm, origin: 'unknown' }, 'pull'],
+  ['the same, if the server has one', { present: one, local: arm, origin: 'unknown' }, 'keep'],
+  [
+    'the same, if anyone could own its name',
+    { local: arm, origin: 'unknown', mayBeStranger: true },
+    'unconfirmed',
+  ],
 ])('routes %s', (_, facts, route) => {
   const nothing = { present: undefined, local: undefined, origin: undefined };
   expect(chooseRoute({ pull: 'missing', architecture: 'amd64', ...nothing, ...facts })).toBe(route);

@@ -13,16 +13,34 @@ export interface ImageFacts {
   readonly local: ImageContent | undefined;
   /** The origin of the local image. Unless that is a registry, a pull could fetch a stranger's image of that name. */
   readonly origin: ImageOrigin | undefined;
+  /** Whether the name is that of a user of Docker Hub, rather than an official image or one of a chosen registry. */
+  readonly mayBeStranger?: boolean;
 }
 
-export type ImageRoute = 'keep' | 'ship' | 'pull' | 'pull-or-ship' | 'absent' | 'wrong-architecture';
+export type ImageRoute =
+  | 'keep'
+  | 'ship'
+  | 'pull'
+  | 'pull-or-ship'
+  | 'absent'
+  | 'unconfirmed'
+  | 'wrong-architecture';
 
-export function chooseRoute({ pull, architecture, present, local, origin }: ImageFacts): ImageRoute {
+export function chooseRoute({
+  pull,
+  architecture,
+  present,
+  local,
+  origin,
+  mayBeStranger,
+}: ImageFacts): ImageRoute {
   const canShip = local?.architecture === architecture;
   const shipping = canShip ? 'ship' : 'wrong-architecture';
-  const mayPull = pull !== 'never' && origin !== 'unknown';
+  // A copy for another architecture is no substitute for a pull, wherever it is from.
+  const mayPull = pull !== 'never' && (origin !== 'unknown' || !(canShip || mayBeStranger));
   if (origin === 'local') return local?.digest === present?.digest ? 'keep' : shipping;
   if (present) return mayPull && pull === 'always' ? 'pull' : 'keep';
+  if (!mayPull && !canShip && pull !== 'never') return 'unconfirmed';
   if (!mayPull) return local ? shipping : 'absent';
   return canShip ? 'pull-or-ship' : 'pull';
 }

@@ -2,6 +2,7 @@ import type { Engine } from '@rollcall/deploy';
 import { recordedProgress } from '@rollcall/deploy/testing';
 import { type Compose, parseArchitecture } from '@rollcall/drivers';
 import { describe, expect, it, vi } from 'vitest';
+import type { Project } from '../file/project.ts';
 import { type ImageSource, prepareImages } from './images.ts';
 
 const IMAGE = 'ghcr.io/acme/shop:1';
@@ -55,7 +56,14 @@ async function prepare(
   const progress = recordedProgress();
   const images = await prepareImages(
     [{ ...source, ...given }],
-    { name: 'shop', compose, engine: server as unknown as Engine },
+    {
+      name: 'shop',
+      project: { compose, files: [] } as unknown as Project,
+      engine: server as unknown as Engine,
+      containers: new Map(),
+      recorded: [],
+      rebuilds: false,
+    },
     {
       progress,
       signal: new AbortController().signal,
@@ -111,16 +119,20 @@ it.each([
   { dockerfile_inline: 'FROM parent', additional_contexts: { parent: 'service:parent' } },
   { dockerfile_inline: 'FROM rollcall-release/shop:1' },
   { dockerfile_inline: 'FROM --platform=linux/arm64 rollcall/debian:trixie' },
-  { dockerfile_inline: 'FROM rollcall/debian:trixie', platforms: ['linux/amd64', 'linux/arm64'] },
 ])("rejects a build that would pull one of Rollcall's images: %j", async (build) => {
   await expect(prepare({ build })).rejects.toThrow('from Docker Hub');
 });
 
 it.each([
   { dockerfile_inline: 'FROM rollcall/debian:trixie' },
+  { dockerfile_inline: 'FROM rollcall/debian:trixie', platforms: ['linux/amd64', 'linux/arm64'] },
   { dockerfile_inline: 'FROM alpine', pull: true },
 ])('accepts the build %j', async (build) => {
   expect((await prepare({ build })).transfers).toHaveLength(1);
+});
+
+it("rejects `platforms` that lack the server's", async () => {
+  await expect(prepare({ build: { platforms: ['linux/arm64'] } })).rejects.toThrow('server needs amd64');
 });
 
 describe('an image for another architecture than that of the server', () => {

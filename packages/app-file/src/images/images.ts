@@ -1,7 +1,8 @@
 /** Builds the images of an app's services, and brings them to the cluster's engine. */
-import { type Engine, withTag } from '@rollcall/deploy';
-import { type Compose, canRun, type ImageHost, otherEngine, parseArchitecture } from '@rollcall/drivers';
-import { prepareBuiltImage } from './built-image.ts';
+import { type BuildRecord, type Engine, type FoundContainer, withTag } from '@rollcall/deploy';
+import { canRun, otherEngine, parseArchitecture } from '@rollcall/drivers';
+import type { BuildSite } from './build.ts';
+import { type BuildHost, Builds } from './builds.ts';
 import type { PullPolicy } from './image-route.ts';
 import { prepareNamedImage } from './named-image.ts';
 import type { PendingImage, PreparedImage } from './pending-image.ts';
@@ -22,55 +23,71 @@ export interface PreparedImages {
   readonly byService: ReadonlyMap<string, PreparedImage>;
   /** What `deliver` will do, as lines for the plan. Empty if the cluster's engine has all images. */
   readonly transfers: readonly string[];
+  /** For the history, once the deploy has succeeded. */
+  readonly builds: readonly BuildRecord[];
   /** Ships or pulls the images that the cluster's engine lacks, and removes superseded builds. It is idempotent. */
   deliver(): Promise<void>;
 }
 
-export interface ImageSession extends ImageHost {
+interface ImageSite extends Omit<BuildSite, 'local'> {
+  /** The existing containers of each service, in the role that the file gives it. */
+  readonly containers: ReadonlyMap<string, readonly FoundContainer[]>;
+}
+
+export interface ImageSession extends BuildHost {
   readonly signal: AbortSignal;
   /** Connects to the engine that `docker` uses. */
   connect(): Promise<Engine>;
 }
 
 /**
- * Builds the images. Nothing changes on a remote engine until `deliver` is called, unless it has to do the build.
+ * Builds the images whose inputs have changed. Nothing changes on a remote engine until `deliver` is called, unless it
+ * has to do the build.
  *
- * @param engine the cluster's engine
  * @throws CliError `BUILD_FAILED`, `IMAGE_ABSENT`, `IMAGE_UNFIT`
  */
 export async function prepareImages(
   sources: readonly ImageSource[],
-  {
-    name: cluster,
-    compose,
-    engine,
-  }: { readonly name: string; readonly compose: Compose; readonly engine: Engine },
+  given: ImageSite,
   session: ImageSession,
 ): Promise<PreparedImages> {
+  const { name: cluster, engine, containers } = given;
   const [local, native] = await Promise.all([otherEngine(engine, session), engine.architecture()]);
-  const site = { name: cluster, compose, engine, local };
+  const site = { ...given, local };
+  const wanted = sources.map((source) => ({
+    ...source,
+    platform: source.platform || undefined,
+    image: source.image ?? `${cluster}-${source.service}`,
+    architecture: parseArchitecture(source.platform) ?? native,
+  }));
+  type Wanted = (typeof wanted)[number];
+  const all = wanted.flatMap((each) => (each.build ? [{ ...each, section: each.build }] : []));
+  /** A service without `build` may name the image that another one builds. */
+  const buildFor = ({ service, image }: Wanted) =>
+    all.find((each) => each.service === service) ??
+    all.find((each) => withTag(each.image) === withTag(image));
+  const keyOf = (source: Wanted) => {
+    const { build, image, pull, architecture } = buildFor(source) ?? source;
+    return JSON.stringify([build ?? [image, pull], architecture]);
+  };
+  const builds = new Builds(all, site, session);
   const byService = new Map<string, PendingImage>();
   const byInputs = new Map<string, PendingImage>();
-  /** A service without `build` may name the image that another one builds. */
-  const builtByName = new Map<string, PendingImage>();
-  const buildsFirst = sources.toSorted((a, b) => Number(!a.build) - Number(!b.build));
-  for (const { service, image = `${cluster}-${service}`, build: section, platform, pull } of buildsFirst) {
-    const architecture = parseArchitecture(platform) ?? native;
+  for (const source of wanted.toSorted((a, b) => Number(!a.build) - Number(!b.build))) {
+    const { service, platform, architecture } = source;
     if (architecture !== native && !(await canRun(engine, architecture))) {
       session.progress.warn(
         `${service} has \`platform: ${platform}\`, but ${engine.host} runs on ${native}. Remove that key unless the server has emulation.`,
       );
     }
-    const inputs = JSON.stringify([section ?? [image, pull], architecture]);
-    const prepare = async () =>
-      section
-        ? await prepareBuiltImage({ service, image, section, platform, architecture }, site, session)
-        : (builtByName.get(withTag(image)) ??
-          (await prepareNamedImage({ image, pull, platform, architecture }, site, session)));
+    const [inputs, build] = [keyOf(source), buildFor(source)];
+    const peers = wanted.filter((each) => keyOf(each) === inputs);
+    const users = new Map(peers.map((each) => [each.service, containers.get(each.service) ?? []]));
+    const prepare = () =>
+      build ? builds.prepare(build, { users }) : prepareNamedImage({ ...source, users }, site, session);
     const prepared = byInputs.get(inputs) ?? (await prepare());
     byInputs.set(inputs, prepared);
     byService.set(service, prepared);
-    if (section) builtByName.set(withTag(image), prepared);
   }
   const transfers = [...byService.values()]
     .flatMap(({ name, transfer }) => (transfer ? [{ name, ...transfer }] : []))
@@ -84,5 +101,10 @@ export async function prepareImages(
     }
     for (const image of byInputs.values()) await image.cleanUp?.();
   };
-  return { byService, transfers: [...pending.values()].flatMap(({ summary }) => summary ?? []), deliver };
+  return {
+    byService,
+    transfers: [...pending.values()].flatMap(({ summary }) => summary ?? []),
+    builds: builds.records,
+    deliver,
+  };
 }

@@ -1,11 +1,19 @@
 /** Prepares an image that the file names, but does not build. */
-import { CliError, type Engine, type ImageContent, ownName } from '@rollcall/deploy';
+import {
+  CliError,
+  type Engine,
+  type ImageContent,
+  namesRegistry,
+  ownName,
+  repositoryName,
+} from '@rollcall/deploy';
 import { canRun, type ImageHost, isLocalName, requireImage, shipImage, tryPull } from '@rollcall/drivers';
 import type { BuildSite } from './build.ts';
 import { chooseRoute, type PullPolicy } from './image-route.ts';
 import type { PendingImage } from './pending-image.ts';
+import { findPrunedImage, type ImageUsers } from './pruned-image.ts';
 
-export interface NamedImage {
+export interface NamedImage extends ImageUsers {
   readonly image: string;
   readonly pull: PullPolicy;
   readonly platform: string | undefined;
@@ -26,28 +34,32 @@ export async function prepareNamedImage(
   // Only a pull gives an image a name with a digest, so such an image is never shipped.
   const from = name.includes('@') ? engine : (engines.local ?? engine);
   if (ownName(name) !== undefined) return await prepareOwnImage(name, engine, host);
-  const [stored, local, onServer, onLocal] = await Promise.all([
+  const [named, local, onServer, onLocal] = await Promise.all([
     engine.imageContent(name),
     from.imageContent(name),
     engine.finishedImage(name),
     from.finishedImage(name),
   ]);
+  // A name with a digest cannot be restored, and a pull gives it the same image.
+  const pruned = named || name.includes('@') ? undefined : await findPrunedImage(name, wanted, engine);
+  const stored = named ?? pruned?.content;
   // A rejected pull leaves its image on the server, where it must not hide a corrected one.
   const present = (await isUnfit(stored, wanted, engine)) ? undefined : stored;
   const pull = isLocalName(name) ? 'never' : wanted.pull;
   // The check may contact the registry, so it is skipped where it cannot change the route.
   const isRelevant = local !== undefined && (local.digest !== present?.digest || pull === 'always');
-  const origin = isRelevant ? await from.imageOrigin(name) : undefined;
-  if (origin === 'unknown') {
+  const origin = isRelevant ? await from.imageOrigin(name, architecture) : undefined;
+  const mayBeStranger = !namesRegistry(name) && repositoryName(name).includes('/');
+  const route = chooseRoute({ pull, architecture, present, local, origin, mayBeStranger });
+  if (origin === 'unknown' && (route === 'keep' || route === 'ship')) {
     host.progress.warn(
       `${name} is not pulled or replaced, because its registry did not confirm the local image.`,
     );
   }
-  const route = chooseRoute({ pull, architecture, present, local, origin });
   const ship = () => shipImage({ from, to: engine, id: onLocal?.id ?? name, name, title: name }, host);
   switch (route) {
     case 'keep':
-      return { name, config: onServer?.config };
+      return pruned ?? { name, config: onServer?.config };
     case 'ship':
       return { name, config: onLocal?.config, transfer: { summary: `send ${name}`, run: ship } };
     case 'pull':
@@ -62,6 +74,11 @@ export async function prepareNamedImage(
     }
     case 'absent':
       throw absent(name, engine, ['It is never pulled. Build or load it, or add a `build` section.']);
+    case 'unconfirmed':
+      throw absent(name, engine, [
+        "Docker Hub did not confirm that this machine's copy is from there, so a pull might fetch someone else's image.",
+        `Try again, or run \`docker pull ${name}\` on the server.`,
+      ]);
     case 'wrong-architecture':
       throw wrongArchitecture(local, wanted, engine);
   }

@@ -5,6 +5,8 @@ export interface PreparedImage {
   readonly name: string;
   /** Undefined until an image that has to be pulled is delivered. */
   readonly config: ImageConfig | undefined;
+  /** If a prune has removed that name: the ID of the image that each service runs under it. */
+  readonly running?: ReadonlyMap<string, string>;
 }
 
 export interface PendingImage extends PreparedImage {

@@ -51,7 +51,7 @@ export function parseDockerfile(text: string, target?: string): DockerfileFacts 
 }
 
 /** Returns the words of each instruction, without comments, line continuations and here-documents. */
-function instructions(text: string): string[][] {
+export function instructions(text: string): string[][] {
   const continuation = /^#\s*escape\s*=\s*`/im.test(text) ? /`[ \t]*\n/g : /\\[ \t]*\n/g;
   return text
     .replace(/^[ \t]*(#.*)?\n/gm, '')

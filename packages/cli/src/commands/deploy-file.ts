@@ -15,7 +15,13 @@ import {
   rejectLocalMounts,
   withUsableBind,
 } from '@rollcall/app-file';
-import { clientAddressWarnings, type Engine, History } from '@rollcall/deploy';
+import {
+  clientAddressWarnings,
+  containersOf,
+  type Engine,
+  History,
+  serviceContainers,
+} from '@rollcall/deploy';
 import { upgradeWarnings, warnIfUpgradeDue } from '@rollcall/drivers';
 import { appResultText } from '../output/result-text.ts';
 import { createPaint } from '../output/text.ts';
@@ -25,6 +31,7 @@ import type { CommandHost } from './parser/command.ts';
 
 export interface FileDeployOptions extends ChangeOptions {
   readonly cluster: string | undefined;
+  readonly rebuild: boolean;
 }
 
 export async function deployFile(
@@ -43,21 +50,38 @@ export async function deployFile(
   const location = { name: app.name, host: app.cluster.host || undefined, isFromFile: true };
   const { engine, driver } = await connectToDriver(location, host, app.cluster);
   if (!engine.isLocal) await rejectLocalMounts(app, project);
-  // The lock is taken after the build, so that a long one does not delay someone else's rollback.
-  const sources = app.services.map(({ source }) => source);
-  // Even a dry run builds, and therefore needs the base images.
-  const builder = { ...host, deferredImages: undefined };
+  const lockAndRead = async () => {
+    await host.lock(engine, app.name);
+    const [cluster, history] = await Promise.all([driver.read(), History.read({ name: app.name, engine })]);
+    return { cluster, history };
+  };
+  const before = await lockAndRead();
+  let hasBuilt = false;
+  // A long build must not delay someone else's rollback.
+  const beforeBuild = async () => {
+    hasBuilt = true;
+    await host.unlock();
+  };
+  const existing = serviceContainers(before.cluster);
+  const containers = new Map(app.services.map((each) => [each.service, containersOf(each, existing)]));
   const prepared = await prepareImages(
-    sources,
-    { name: app.name, compose: project.compose, engine },
-    builder,
+    app.services.map(({ source }) => source),
+    {
+      name: app.name,
+      project,
+      engine,
+      containers,
+      recorded: before.history.builds,
+      rebuilds: options.rebuild,
+    },
+    // Even a dry run builds, and therefore needs the base images.
+    { ...host, deferredImages: undefined, beforeBuild },
   );
-  await host.lock(engine, app.name);
 
-  const [found, history] = await Promise.all([driver.read(), History.read({ name: app.name, engine })]);
-  const state = { cluster: found, history };
+  const state = hasBuilt ? await lockAndRead() : before;
+  const { cluster: found, history } = state;
   const bound = await withUsableBind(app, found, options['dry-run'], host);
-  const loaded = { app: bound, project, contents, checkout, provenance };
+  const loaded = { app: bound, project, contents, checkout, provenance, builds: prepared.builds };
   const intend = async (images: PreparedImages['byService']): Promise<Intent> => {
     const desired = await desiredApp(loaded, images, state, options, host);
     return {
@@ -100,7 +124,10 @@ async function withConfigs(
   engine: Engine,
 ): Promise<Map<string, PreparedImage>> {
   const entries = [...byService].map(async ([service, image]) => {
-    return [service, { ...image, config: (await engine.finishedImage(image.name))?.config }] as const;
+    return [
+      service,
+      { ...image, config: (await engine.finishedImage(image.name))?.config ?? image.config },
+    ] as const;
   });
   return new Map(await Promise.all(entries));
 }

@@ -53,6 +53,9 @@ const options = {
     'at-a-time': batchSize({ defaultText: 'all, or as in `rollcall up` with an IMAGE; 1 with stop-first' }),
     'renew-anon-volumes': renewAnonVolumes,
   }),
+  rebuild: flag({
+    description: "Build the file's images without a cache, even if their inputs are unchanged",
+  }),
   'dry-run': dryRun,
   yes,
   compose: flag({ description: 'Deploy to a project that `docker compose up` has started' }),
@@ -64,7 +67,7 @@ export const deploy = defineCommand({
   usage: 'deploy [image] [services..]',
   summary: 'Deploy the app in compose.yaml, or an image, with zero downtime',
   details: [
-    'Without an IMAGE, the command reads the Compose file, builds its images, prints a plan, ships the images to ' +
+    'Without an IMAGE, the command reads the Compose file, builds what has changed, prints a plan, ships the images to ' +
       'the host in x-rollcall, runs before-deploy, and changes the services in depends_on order. If a service ' +
       'fails, all of them are rolled back.',
     'The plan marks destructive or surprising steps with "!", and you confirm them on a terminal. A script gets a ' +
@@ -172,6 +175,12 @@ function activeSlots(nodes: readonly FoundContainer[]): number {
 function rejectConflictingOptions(values: ValuesOf<typeof options>): void {
   const { compose, services = [], service, 'at-a-time': atATime } = values;
   const [extra] = services;
+  if (values.rebuild && (compose || values.image !== undefined)) {
+    throw new CliError(
+      'USAGE',
+      '--rebuild cannot be used with an IMAGE or --compose; build that image first',
+    );
+  }
   if (compose && service !== undefined) {
     throw new CliError('USAGE', `--service cannot be used with --compose; write \`--compose ${service}\``);
   }

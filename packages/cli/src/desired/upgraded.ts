@@ -7,6 +7,7 @@ import {
   type Engine,
   type FoundContainer,
   isLive,
+  isReleaseName,
   ownName,
   regularBalancers,
   type Strategy,
@@ -41,7 +42,7 @@ export async function upgradedCluster(
     const imageId = await nodeImage(engine, desired.spec, host).catch((error: unknown) => {
       if (!(error instanceof CliError && error.code === 'IMAGE_ABSENT')) throw error;
       host.progress.warn(
-        `${service} is skipped, because ${error.message}. Deploy it again, and then upgrade.`,
+        `${service} is skipped, because ${error.message}. Deploy it again${isReleaseName(desired.spec.image) ? ' with --rebuild' : ''}, and then upgrade.`,
       );
       return undefined;
     });

@@ -71,8 +71,12 @@ export interface ImageStore {
   pullImage(reference: string, onProgress: (event: ProgressEvent) => void, platform?: string): Promise<void>;
   /** Pushes one tag to its registry. */
   pushImage(reference: string): Promise<void>;
-  /** This may contact the image's registry. Undefined if the engine does not have the image. */
-  imageOrigin(name: string): Promise<ImageOrigin | undefined>;
+  /**
+   * This may contact the image's registry. Undefined if the engine does not have the image.
+   *
+   * @param architecture the one that the image is needed for
+   */
+  imageOrigin(name: string, architecture?: string): Promise<ImageOrigin | undefined>;
   /** Whether the engine has the files of all of an image's layers. The containerd store accepts an image without them. */
   isImageComplete(name: string): Promise<boolean>;
   /** The digests of the uncompressed layers of each image, the base layer first. */

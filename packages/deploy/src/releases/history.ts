@@ -7,6 +7,7 @@ import { shortName } from '../model/own-images.ts';
 import { pinsOf } from '../model/pins.ts';
 import { isReleaseName } from '../model/release-name.ts';
 import { type AppRecord, parseAppRecord } from './app-record.ts';
+import { type BuildRecord, mergeBuildRecords, parseBuildRecords } from './build-record.ts';
 import { type Release, releaseFile } from './release.ts';
 
 export const KEPT_RELEASES = 5;
@@ -15,6 +16,8 @@ const FILES = Array.from({ length: KEPT_RELEASES }, (_, index) => `${index}.json
 const CURRENT = 'current';
 /** This file holds the `AppRecord`. */
 const APP = 'app.json';
+/** This file holds the `BuildRecord`s. */
+const BUILDS = 'builds.json';
 
 type Place = Pick<Cluster, 'name' | 'engine'>;
 
@@ -33,6 +36,9 @@ export class History {
   #app: AppRecord;
   /** The app's record as it is stored, which `app` overrides once it is obsolete. */
   #stored: AppRecord;
+  #builds: readonly BuildRecord[];
+  /** Files that go with the next write. */
+  #queued: (readonly [string, string])[] = [];
 
   static async read(place: Place): Promise<History> {
     const { volumes } = place.engine;
@@ -71,6 +77,12 @@ export class History {
     this.#current = Number(files.get(CURRENT));
     this.#stored = parseAppRecord(files.get(APP));
     this.#app = this.#stored;
+    this.#builds = parseBuildRecords(files.get(BUILDS));
+  }
+
+  /** The newest first. */
+  get builds(): readonly BuildRecord[] {
+    return this.#builds;
   }
 
   get app(): AppRecord {
@@ -114,6 +126,16 @@ export class History {
     this.#releases.set(name, release);
   }
 
+  /** Stores the builds of a deploy. If `action` adds a release, they share its requests. */
+  async withBuilds(latest: readonly BuildRecord[], action: () => Promise<unknown>): Promise<void> {
+    if (!isDeepStrictEqual(latest, this.#builds.slice(0, latest.length))) {
+      this.#builds = mergeBuildRecords(latest, this.#builds, this.#releasedImages);
+      this.#queued.push([BUILDS, JSON.stringify(this.#builds)]);
+    }
+    await action();
+    if (this.#queued.length > 0) await this.#write([]);
+  }
+
   async setCurrent({ number }: Release): Promise<void> {
     await this.#write([[CURRENT, String(number)]]);
     this.#current = number;
@@ -131,16 +153,19 @@ export class History {
    * @param inUse names to keep anyway
    */
   async pruneImages(inUse: readonly string[]): Promise<void> {
-    const released = this.releases.flatMap(({ services }) => services.flatMap(({ image }) => image ?? []));
-    const kept = new Set([...released, ...inUse]);
+    const kept = new Set([...this.#releasedImages, ...inUse]);
     await untag(this.#place, (name) => isReleaseName(name, this.#place.name) && !kept.has(shortName(name)));
+  }
+
+  get #releasedImages(): string[] {
+    return this.releases.flatMap(({ services }) => services.flatMap(({ image }) => image ?? []));
   }
 
   async #write(files: readonly (readonly [string, string])[]): Promise<void> {
     const { name: cluster, engine } = this.#place;
     const name = volumeName(cluster);
     await engine.volumes.ensure({ name, labels: { [CLUSTER_LABEL]: cluster } });
-    await engine.volumes.writeFiles(name, new Map(files));
+    await engine.volumes.writeFiles(name, new Map([...files, ...this.#queued.splice(0)]));
   }
 }
 

@@ -6,7 +6,7 @@ import { collectSecrets } from '../cluster/secrets.ts';
 import type { FoundContainer, Spec } from '../model/container.ts';
 import { differences } from '../model/differences.ts';
 import type { Progress } from '../model/progress.ts';
-import { releaseName } from '../model/release-name.ts';
+import { isReleaseName, releaseName } from '../model/release-name.ts';
 import { allDependencies, countOf } from '../plan/changes.ts';
 import {
   containersOf,
@@ -190,7 +190,8 @@ async function keepSource(
 ): Promise<string | undefined> {
   const source = (await runsSource(container, named, engine)) ? named : container.imageId;
   const content = await engine.imageContent(source);
-  if (!content) return undefined;
+  // After a prune, a rollback finds the wrapped image by this name.
+  if (!content) return isReleaseName(named, name) ? named : undefined;
   const tag = releaseName(name, content.digest);
   if (source !== tag) await engine.tagImage(source, tag);
   return tag;

@@ -20,19 +20,27 @@ const buildSection = v.object({
 const REFERENCE = /(?:^\s*FROM\s+((?:--\S+\s+)*)|[-,=]from=)([^\s,]+)/gim;
 /** Compose doubles the dollar signs of an inline Dockerfile. */
 const VARIABLE = /\$+(?:(\w+)|\{(\w+)(?::?([-+])([^{}]*))?\})/g;
+/** An engine rejects the lookup of any other name. A number refers to a stage. */
+const IMAGE_NAME =
+  /^(?!\d+$)(?:[a-z\d.-]+:\d+\/)?[a-z\d]+(?:(?:[./]|__?|-+)[a-z\d]+)*(?::\w[\w.-]*)?(?:@sha256:[a-f\d]{64})?$/;
 
 type Section = Readonly<Record<string, unknown>>;
 
 export interface ServiceBuild {
   readonly service: string;
   readonly section: Section;
+  /** The architecture that the image must have. */
   readonly architecture: string;
+  /** The service's `platform`. */
+  readonly platform?: string | undefined;
 }
 
 interface Reference {
   readonly image: string;
   /** The platforms that the build requests it for, apart from the service's. */
   readonly platforms: readonly string[];
+  /** Set unless this is the name of a stage, or only the value of an argument. */
+  readonly isUsed?: boolean;
 }
 
 /** @param builds `build` sections as Compose has resolved them */
@@ -41,7 +49,26 @@ export async function ownBaseImages(...builds: Section[]): Promise<string[]> {
   return [...new Set(references.flat().map(({ image }) => image))];
 }
 
+/** The images that a build uses. A name that cannot be worked out contains a `$`. */
+export async function baseImages({
+  section,
+  architecture,
+}: Pick<ServiceBuild, 'section' | 'architecture'>): Promise<string[]> {
+  const references = await allReferences(section, { TARGETOS: 'linux', TARGETARCH: architecture });
+  const names = references.filter(({ isUsed }) => isUsed).map(({ image }) => image);
+  return [...new Set(names)].filter((name) => IMAGE_NAME.test(name) || name.includes('$'));
+}
+
 async function ownReferences(build: Section): Promise<Reference[]> {
+  return (await allReferences(build))
+    .map((each) => ({
+      ...each,
+      image: each.image.replace(/^(?:localhost|(?:index\.)?docker\.io)\/|:latest$/g, ''),
+    }))
+    .filter(({ image }) => isOwnRepository(image) && image.split('/').length <= 2);
+}
+
+async function allReferences(build: Section, predefined: Record<string, string> = {}): Promise<Reference[]> {
   const section = v.parse(buildSection, build);
   const { context, dockerfile, dockerfile_inline: inline, args, platforms } = section;
   // The context may be a URL, and Compose reports a missing Dockerfile itself.
@@ -51,18 +78,21 @@ async function ownReferences(build: Section): Promise<Reference[]> {
   );
   const given = [...Object.values(args), ...contexts]
     .filter((value) => !value?.endsWith('/'))
-    .map((image) => ({ image: image ?? '', platforms: [] }));
-  return [...referencesIn(text, args), ...given]
-    .map((each) => ({
-      image: each.image.replace(/^(?:localhost|(?:index\.)?docker\.io)\/|:latest$/g, ''),
-      platforms: [...platforms, ...each.platforms],
-    }))
-    .filter(({ image }) => isOwnRepository(image) && image.split('/').length <= 2);
+    .map((image) => ({ image: image ?? '', platforms: [], isUsed: contexts.includes(image ?? '') }));
+  return [...referencesIn(text, args, predefined), ...given].map((each) => ({
+    ...each,
+    platforms: [...platforms, ...each.platforms],
+  }));
 }
 
 /** Returns everything that may be an image. That includes the value of each ARG, however it is used. */
-function* referencesIn(dockerfile: string, args: v.InferOutput<typeof strings>): Generator<Reference> {
-  const variables = new Map<string, string>();
+function* referencesIn(
+  dockerfile: string,
+  args: v.InferOutput<typeof strings>,
+  predefined: Record<string, string>,
+): Generator<Reference> {
+  const variables = new Map(Object.entries(predefined));
+  const stages = new Set(['scratch']);
   const expandInnermost = (word: string) =>
     word.replace(VARIABLE, (_, bare, braced, operator, other = '') => {
       const value = variables.get(bare ?? braced) ?? '';
@@ -79,8 +109,16 @@ function* referencesIn(dockerfile: string, args: v.InferOutput<typeof strings>):
       if (value) variables.set(name, value);
       if (!value.endsWith('/')) yield { image: value, platforms: [] };
     }
-    for (const [, options = '', image = ''] of line.matchAll(REFERENCE))
-      yield { image: expand(image), platforms: expand(options).match(/(?<=--platform=)\S+/g) ?? [] };
+    for (const [, options = '', word = ''] of line.matchAll(REFERENCE)) {
+      const image = expand(word);
+      yield {
+        image,
+        platforms: expand(options).match(/(?<=--platform=)\S+/g) ?? [],
+        isUsed: !stages.has(image),
+      };
+    }
+    const [, stage] = /^\s*FROM\s.*\sAS\s+(\S+)/i.exec(line) ?? [];
+    if (stage) stages.add(stage.toLowerCase());
   }
 }
 

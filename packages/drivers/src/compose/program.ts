@@ -1,5 +1,8 @@
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { delimiter, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { CliError } from '@rollcall/deploy';
@@ -22,6 +25,10 @@ export interface BuildTarget {
   readonly engine: DockerVariables;
   /** Applies to a service without `platform`. */
   readonly platform: string;
+  /** Options of `docker compose build`. */
+  readonly options: readonly string[];
+  /** The text of a file that is merged last, and the paths of the project's own files. */
+  readonly override: { readonly text: string; readonly files: readonly string[] } | undefined;
 }
 
 interface Config {
@@ -134,9 +141,35 @@ export class Compose {
    * @param onLine called for each line of Compose's output
    * @throws CliError `BUILD_FAILED` with the end of that output
    */
-  async build(
+  async build(service: string, target: BuildTarget, onLine: (line: string) => void): Promise<void> {
+    const { override } = target;
+    if (!override) return await this.#build(service, target, onLine);
+    const directory = await mkdtemp(join(tmpdir(), 'rollcall-build-'));
+    try {
+      const path = join(directory, 'override.yaml');
+      await writeFile(path, override.text);
+      const files = [...override.files, path];
+      // With `--file`, Compose may read another `.env` than for the files that it has found itself.
+      const merged = new Compose(
+        this.#program,
+        this.#files.length > 0 ? files : [],
+        this.#signal,
+        this.#directory,
+      );
+      merged.#variables = {
+        ...this.#variables,
+        COMPOSE_FILE: files.join(delimiter),
+        COMPOSE_PATH_SEPARATOR: delimiter,
+      };
+      await merged.#build(service, target, onLine);
+    } finally {
+      await rm(directory, { recursive: true, force: true });
+    }
+  }
+
+  async #build(
     service: string,
-    { project, engine, platform }: BuildTarget,
+    { project, engine, platform, options }: BuildTarget,
     onLine: (line: string) => void,
   ): Promise<void> {
     const env = {
@@ -149,7 +182,7 @@ export class Compose {
       // An attestation takes time, and gives a fully cached build a new image ID.
       BUILDX_NO_DEFAULT_ATTESTATIONS: '1',
     };
-    const child = spawn(...this.#command(['build', service], project), {
+    const child = spawn(...this.#command(['build', ...options, service], project), {
       signal: this.#signal,
       cwd: this.#directory,
       env,

@@ -138,9 +138,9 @@ export class DockerImageStore implements ImageStore {
     await this.#follow(`push ${reference}`, pushImage(this.docker, reference));
   }
 
-  async imageOrigin(name: string): Promise<ImageOrigin | undefined> {
+  async imageOrigin(name: string, architecture?: string): Promise<ImageOrigin | undefined> {
     const found = await this.#image(name);
-    return found && (await findOrigin(this.docker, name, found));
+    return found && (await findOrigin(this.docker, name, found, architecture));
   }
 
   async isImageComplete(name: string): Promise<boolean> {

@@ -16,12 +16,17 @@ const DENIED = /access (?:to the resource is )?denied|insufficient_scope/i;
 export async function findOrigin(
   docker: Docker,
   name: string,
-  { RepoDigests, Descriptor }: InspectedImage,
+  { RepoDigests, Descriptor, Architecture, Manifests }: InspectedImage,
+  architecture = Architecture,
 ): Promise<ImageOrigin> {
   if (isOwnRepository(name)) return 'local';
   const repository = repositoryName(name);
   // A digest in another repository does not show that this one has the image.
   if (!Descriptor) return RepoDigests?.map(repositoryName).includes(repository) ? 'registry' : 'local';
+  // A pull leaves out the other platforms of an image, and a build does not. That does not prove the name, so a copy
+  // that could be shipped is still looked up.
+  const isPartial = Manifests?.some(({ Kind, Available }) => Kind === 'image' && !Available);
+  if (isPartial && architecture !== Architecture) return 'registry';
   const reference = `${repository}@${Descriptor.digest}`;
   try {
     await inspectInRegistry(docker, reference, AbortSignal.timeout(REGISTRY_TIMEOUT_MS));

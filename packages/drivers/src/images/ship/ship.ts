@@ -1,12 +1,9 @@
 /** Copies an image from one engine to another without a registry. */
 import { createHash } from 'node:crypto';
-import { rmSync } from 'node:fs';
-import { mkdtemp } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { CliError, type Engine, shortName } from '@rollcall/deploy';
 import type { SavedImage } from '@rollcall/docker';
 import { countSharedLayers, type Part, planParts } from './plan.ts';
+import { withSavedImage } from './saved-image.ts';
 import { Upload, type UploadHost } from './upload.ts';
 
 export interface Shipment {
@@ -29,17 +26,15 @@ export interface Shipment {
 export async function shipImage(shipment: Shipment, host: UploadHost): Promise<void> {
   const { from, to, id, title } = shipment;
   host.progress.waiting(`the transfer of ${title}`);
-  const directory = await mkdtemp(join(tmpdir(), 'rollcall-image-')).catch(unwritable);
-  const removeDirectory = () => rmSync(directory, { recursive: true, force: true, maxRetries: 2 });
-  // After Ctrl-C, the process exits without waiting for this function.
-  process.once('exit', removeDirectory);
+  const listing = to.imageLayers();
+  // A failure is reported once the image is saved.
+  listing.catch(() => undefined);
   try {
-    const [image, present] = await Promise.all([unpack(from, id, directory, host.signal), to.imageLayers()]);
-    await sendMissing(image, present, shipment, host);
+    await withSavedImage({ from, id, signal: host.signal }, async (image) =>
+      sendMissing(image, await listing, shipment, host),
+    );
   } finally {
     host.progress.end();
-    process.off('exit', removeDirectory);
-    removeDirectory();
   }
 }
 
@@ -93,29 +88,6 @@ async function sendPart(
   // The omitted layers were removed in the meantime, or the containerd store has them in another compression.
   await send(0);
   return name;
-}
-
-async function unpack(
-  from: Engine,
-  id: string,
-  directory: string,
-  signal?: AbortSignal,
-): Promise<SavedImage> {
-  const { unpackSavedImage } = await import('@rollcall/docker');
-  const archive = await from.saveImages([id]);
-  return await unpackSavedImage(archive, directory, signal).catch((cause: NodeJS.ErrnoException) => {
-    signal?.throwIfAborted();
-    if (cause.syscall === 'write' || cause.syscall === 'open') unwritable(cause);
-    const problem = `the engine at ${from.host} could not save the image ${id}: ${cause.message}`;
-    throw new CliError('ENGINE_FAILED', problem, { cause });
-  });
-}
-
-function unwritable(cause: Error): never {
-  throw new CliError('FILE_UNFIT', `an image cannot be unpacked in ${tmpdir()}: ${cause.message}`, {
-    advice: 'Free up space there, or set TMPDIR to another directory.',
-    cause,
-  });
 }
 
 function shortHash(content: string | Buffer): string {

@@ -1,0 +1,54 @@
+import { rmSync } from 'node:fs';
+import { mkdtemp } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { CliError, type Engine } from '@rollcall/deploy';
+import type { SavedImage } from '@rollcall/docker';
+
+/**
+ * Unpacks an engine's image in a temporary directory.
+ *
+ * @throws CliError `ENGINE_ABSENT`, `ENGINE_FAILED`, `FILE_UNFIT`
+ */
+export async function withSavedImage(
+  {
+    from,
+    id,
+    signal,
+  }: { readonly from: Engine; readonly id: string; readonly signal: AbortSignal | undefined },
+  use: (image: SavedImage, directory: string) => Promise<void>,
+): Promise<void> {
+  const directory = await mkdtemp(join(tmpdir(), 'rollcall-image-')).catch(unwritable);
+  const removeDirectory = () => rmSync(directory, { recursive: true, force: true, maxRetries: 2 });
+  // After Ctrl-C, the process exits without waiting for this function.
+  process.once('exit', removeDirectory);
+  try {
+    await use(await unpack(from, id, directory, signal), directory);
+  } finally {
+    process.off('exit', removeDirectory);
+    removeDirectory();
+  }
+}
+
+async function unpack(
+  from: Engine,
+  id: string,
+  directory: string,
+  signal?: AbortSignal,
+): Promise<SavedImage> {
+  const { unpackSavedImage } = await import('@rollcall/docker');
+  const archive = await from.saveImages([id]);
+  return await unpackSavedImage(archive, directory, signal).catch((cause: NodeJS.ErrnoException) => {
+    signal?.throwIfAborted();
+    if (cause.syscall === 'write' || cause.syscall === 'open') unwritable(cause);
+    const problem = `the engine at ${from.host} could not save the image ${id}: ${cause.message}`;
+    throw new CliError('ENGINE_FAILED', problem, { cause });
+  });
+}
+
+function unwritable(cause: Error): never {
+  throw new CliError('FILE_UNFIT', `an image cannot be unpacked in ${tmpdir()}: ${cause.message}`, {
+    advice: 'Free up space there, or set TMPDIR to another directory.',
+    cause,
+  });
+}
