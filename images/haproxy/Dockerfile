@@ -14,7 +14,7 @@ RUN node /opt/rollcall/node_modules/@rollcall/handler/dist/compile.js
 USER 7373:7373
 
 # The CLI checks these before it sets ROLLCALL_SERVICE_NAMES or ROLLCALL_HELD_PORTS, which an older balancer would reject.
-LABEL rollcall.service-names=supported rollcall.port-holders=supported
+LABEL rollcall.service-names=supported rollcall.port-holders=supported rollcall.name-holders=supported
 
 # HTTP, HTTPS, the dashboard and metrics, and the runtime API (disabled by default).
 EXPOSE 80 443 1936 9999

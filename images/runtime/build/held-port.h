@@ -4,9 +4,12 @@
 
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/time.h>
 #include <sys/un.h>
 
 #define MAX_LISTENERS 2
+/* How long a name holder and a balancer wait for each other. */
+#define HANDOVER_SECONDS 2
 
 struct listeners_message {
   struct msghdr header;
@@ -24,5 +27,25 @@ static inline void prepare_message(struct listeners_message *message, int listen
                                     .msg_control = message->control,
                                     .msg_controllen = CMSG_SPACE(listeners * sizeof(int))};
 }
+
+static inline void set_handover_timeout(int connection) {
+  const struct timeval timeout = {.tv_sec = HANDOVER_SECONDS};
+  setsockopt(connection, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
+  setsockopt(connection, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
+}
+
+/* Returns the number of sockets. */
+static inline int receive_listeners(int connection, int listeners[MAX_LISTENERS]) {
+  struct listeners_message message;
+  prepare_message(&message, MAX_LISTENERS);
+  const struct cmsghdr *rights = recvmsg(connection, &message.header, 0) > 0 ? CMSG_FIRSTHDR(&message.header) : NULL;
+  if (!rights || rights->cmsg_type != SCM_RIGHTS) return 0;
+  memcpy(listeners, CMSG_DATA(rights), rights->cmsg_len - CMSG_LEN(0));
+  return (rights->cmsg_len - CMSG_LEN(0)) / sizeof(int);
+}
+
+/* See take-names.c. */
+void take_names(const char *configuration);
+void release_names(void);
 
 #endif

@@ -5,7 +5,8 @@
  * the variables HELD_PORT_IPV4 and HELD_PORT_IPV6, such as HELD_80_IPV4, get the descriptors. A holder that does not run is
  * skipped, so that it cannot keep the other ports from being served.
  *
- * HAProxy cannot receive sockets later. So another process stops it whenever a holder starts, and s6 runs this again.
+ * Another process stops HAProxy whenever one of these holders starts, and s6 runs this again. If LIST exists, even empty,
+ * HAProxy also gets the sockets of name holders (see take-names.c).
  */
 #define _GNU_SOURCE
 #include <err.h>
@@ -60,12 +61,8 @@ static void take(int port, const struct holder *holder) {
     close(connection);
     return;
   }
-  struct listeners_message message;
-  prepare_message(&message, MAX_LISTENERS);
-  const struct cmsghdr *rights = recvmsg(connection, &message.header, 0) > 0 ? CMSG_FIRSTHDR(&message.header) : NULL;
-  if (!rights || rights->cmsg_type != SCM_RIGHTS) errx(EX_PROTOCOL, "the port holder at %s sent no socket", path);
   int listeners[MAX_LISTENERS] = {-1, -1};
-  memcpy(listeners, CMSG_DATA(rights), rights->cmsg_len - CMSG_LEN(0));
+  if (receive_listeners(connection, listeners) == 0) errx(EX_PROTOCOL, "the port holder at %s sent no socket", path);
   export_listener(port, "IPV4", listeners[0]);
   if (listeners[1] >= 0) export_listener(port, "IPV6", listeners[1]);
 }
@@ -119,12 +116,11 @@ int main(int argc, char **argv) {
     if (!holders) err(EX_OSERR, "cannot read %s", argv[1]);
     holders[count++] = next;
   }
-  const char *program = argv[2];
-  if (count > 0) {
-    stop_when_one_starts(holders, count);
-    if (setenv("HELD_PORTS_PROGRAM", program, 1) != 0) err(EX_OSERR, "cannot set HELD_PORTS_PROGRAM");
+  if (count > 0) stop_when_one_starts(holders, count);
+  if (list) {
+    if (setenv("HELD_PORTS_PROGRAM", argv[2], 1) != 0) err(EX_OSERR, "cannot set HELD_PORTS_PROGRAM");
     argv[2] = RELOADER;
   }
-  execv(program, argv + 2);
-  err(EX_OSERR, "%s", program);
+  execv(argv[2], argv + 2);
+  err(EX_OSERR, "%s", argv[2]);
 }

@@ -21,7 +21,7 @@ const REFRESH_TIMEOUT_MS = 2_000;
 const MIN_DRAIN_MS = 500;
 
 export function announcement(
-  { service, port, weight, check, settings, protocol, release }: BackendConfig,
+  { service, port, otherPorts, weight, check, settings, protocol, release }: BackendConfig,
   state: BackendState,
   claims: readonly ServiceRoute[],
 ): BackendAnnouncement {
@@ -32,6 +32,7 @@ export function announcement(
     weight,
     check,
     claims,
+    ...(otherPorts && { otherPorts }),
     ...announcedSettings(settings),
     ...(protocol !== 'http' && { protocol }),
     ...(release !== undefined && { release }),

@@ -102,7 +102,17 @@ export function backendVariables(defaults: {
       parse: (text) => fitting('service', text),
       plain: '[A-Za-z0-9][A-Za-z0-9._-]{0,31}',
     }),
-    // The CLI sets it for every image, including those that contain an earlier runtime.
+    // The CLI sets these two for every image, including those that contain an earlier runtime.
+    otherPorts: parsed<readonly number[] | undefined>({
+      name: 'X_ROLLCALL_PORTS',
+      about: "The app's other TCP ports, on which other containers can call it by name",
+      fallback: undefined,
+      allowed: 'a comma-separated list of at most 16 ports',
+      parse: (text) =>
+        /^[\d,\s]+$/.test(text)
+          ? fitting('otherPorts', [...new Set(text.split(',').map(Number))])
+          : undefined,
+    }),
     release: parsed<string | undefined>({
       name: 'X_ROLLCALL_RELEASE',
       about:
@@ -187,7 +197,7 @@ const LONGEST: BackendTags = {
 };
 
 /** Returns the value if it fits into the tags: @rollcall/membership has the rules. */
-function fitting<Tag extends 'check' | 'service' | 'release'>(
+function fitting<Tag extends 'check' | 'service' | 'release' | 'otherPorts'>(
   tag: Tag,
   value: BackendTags[Tag],
 ): BackendTags[Tag] | undefined {

@@ -16,6 +16,7 @@ import { IdleWatch, inFlightAt } from './haproxy/idle-watch.ts';
 import { type LoadBalancer, settingsKey } from './haproxy/state.ts';
 import { stopHaproxy } from './haproxy/stop.ts';
 import { type Gate, NOT_ACCEPTING } from './held-ports/gate.ts';
+import type { NameHolderDirectory } from './held-ports/name-holders.ts';
 import { isAlone, missingToServe } from './held-ports/readiness.ts';
 import type { EventHistory } from './history/event-history.ts';
 import type { Https } from './https/https.ts';
@@ -28,7 +29,7 @@ import { forgetRemovedServices } from './routes/service-files.ts';
 import type { Reachability } from './servers/node-connection.ts';
 import type { NodeConnections, NodeConnectionsOptions } from './servers/node-connections.ts';
 import type { NodeFiles } from './servers/node-files.ts';
-import { type BalancerStatus, serverStatuses, serviceStatuses } from './status.ts';
+import { type BalancerStatus, nameStatuses, serverStatuses, serviceStatuses } from './status.ts';
 import type { BalancerConfig } from './variables.ts';
 
 const POLL_INTERVAL_MS = 2_000;
@@ -63,6 +64,8 @@ export interface BalancerOptions {
   readonly https?: Https | undefined;
   /** Undefined without port holders. */
   readonly gate?: Gate | undefined;
+  /** Undefined if the balancer serves no calls by name. */
+  readonly names?: NameHolderDirectory | undefined;
   readonly awayServicesPath: string;
   /** The directory in which `forget-service` creates its request files. */
   readonly removedServicesPath: string;
@@ -111,6 +114,7 @@ export class Balancer implements RunningRole {
       this.#untilIdle(withoutInstance(node, boot), boot, signal),
     );
     if (options.gate?.isOpen === false) options.context.healthy(NOT_ACCEPTING);
+    options.names?.watch(() => this.#refresh());
     this.#poll = setInterval(() => this.#refresh(), POLL_INTERVAL_MS);
     void this.reconcile();
   }
@@ -167,6 +171,7 @@ export class Balancer implements RunningRole {
       refusedClaims: state.routing.rejected.map(({ nodes: _, ...rejection }) => rejection),
       heartbeats: this.#connections.watched,
       ...(gate && { acceptsHeldPorts: configuration.acceptsHeldPorts }),
+      ...(this.#options.names && { names: nameStatuses(state) }),
       reloads: configuration.file.reloads,
       runtimeChanges: changes,
       oldWorkers: state.current?.oldWorkers.length ?? 0,
@@ -222,6 +227,7 @@ export class Balancer implements RunningRole {
       this.#isUrgent = false;
       await this.#reconciler.reconcile({ mayReadLater: true });
     }
+    await this.#options.names?.read();
     const done = await maintenance.update();
     await forgetRemovedServices(removedServicesPath, (service) => this.#reconciler.forget(service));
     const state = await this.#reconciler.reconcile();

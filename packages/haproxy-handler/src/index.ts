@@ -1,4 +1,4 @@
-import { mkdir } from 'node:fs/promises';
+import { appendFile, mkdir } from 'node:fs/promises';
 import { type Context, defineHandler, steadyNow } from '@rollcall/handler';
 import { Balancer } from './balancer.ts';
 import { addArguments } from './configuration/render.ts';
@@ -9,6 +9,7 @@ import { checkConfiguration } from './haproxy/check.ts';
 import { Haproxy } from './haproxy/haproxy.ts';
 import { openFilesProblem, portProblem } from './haproxy/start-problems.ts';
 import { Gate } from './held-ports/gate.ts';
+import { NameHolderDirectory } from './held-ports/name-holders.ts';
 import { EventHistory } from './history/event-history.ts';
 import type { Https } from './https/https.ts';
 import { Lock } from './lock.ts';
@@ -81,6 +82,7 @@ async function start(context: Context<BalancerConfig>): Promise<Balancer> {
   const startProblem = await openFilesProblem();
   if (startProblem) log.error({ err: startProblem }, 'HAProxy cannot start');
   const gate = await prepareGate(context);
+  const names = await prepareNames(config);
   // If only the previous handler was stopped, it also stopped HAProxy.
   if (!context.before?.isDraining) await context.services.up('haproxy');
   const nodeFiles = new NodeFiles(paths.NODES, log);
@@ -122,6 +124,7 @@ async function start(context: Context<BalancerConfig>): Promise<Balancer> {
     },
     settings,
     heldPorts: () => gate?.openPorts ?? [],
+    nameHolders: () => (gate?.isOpen === false ? undefined : names?.holders),
     check: checkConfiguration,
     haproxy,
     lock,
@@ -160,6 +163,7 @@ async function start(context: Context<BalancerConfig>): Promise<Balancer> {
         view: () => context.view(),
         self: { name: node.name, ports: [WEB_PORT, ...ports] },
         reservedPorts,
+        nameHolders: () => names?.holders,
         failedGraceMs: config.failedGraceSeconds * 1000,
         lock,
         log,
@@ -176,6 +180,7 @@ async function start(context: Context<BalancerConfig>): Promise<Balancer> {
     responses,
     https,
     gate,
+    names,
     awayServicesPath: paths.AWAY_SERVICES_FILE,
     removedServicesPath: paths.REMOVED_SERVICES,
     startProblem: startProblem?.message,
@@ -220,6 +225,15 @@ async function prepareGate({ config, log }: Context<BalancerConfig>): Promise<Ga
     log,
     now: steadyNow,
   });
+}
+
+async function prepareNames(config: BalancerConfig): Promise<NameHolderDirectory | undefined> {
+  if (!servesNames(config)) return undefined;
+  // Without this file, `take-ports` passes no sockets at all.
+  await appendFile(paths.HOLDER_LIST, '');
+  const names = new NameHolderDirectory(paths.HOLDER_SOCKETS);
+  await names.read();
+  return names;
 }
 
 /** Returns undefined if HTTPS is disabled or fails to start. Plain HTTP works either way. */

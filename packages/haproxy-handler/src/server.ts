@@ -26,6 +26,8 @@ export interface Server {
 export interface RegisteredServer extends Server {
   /** The service that the node belongs to. */
   readonly service: string;
+  /** The app's other TCP ports, for calls by name. */
+  readonly otherPorts?: readonly number[];
   /** The routes that the node announces for its service. */
   readonly routes: readonly ServiceRoute[];
   /** The service's settings, as the node announces them. */

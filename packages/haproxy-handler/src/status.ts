@@ -1,5 +1,6 @@
 import { type ParsedSettings, parseSettings, type RejectedSetting } from '@rollcall/service-settings';
 import type { Reloads } from './configuration/configuration-file.ts';
+import { namedPortOf } from './haproxy/backends-and-ports.ts';
 import type { HistoryEntry } from './history/event-history.ts';
 import type { HttpsStatus } from './https/status.ts';
 import type { BalancerState } from './reconciliation/reconciler.ts';
@@ -60,6 +61,8 @@ export interface BalancerStatus {
   readonly heartbeats?: readonly string[];
   /** Whether it accepts the connections of its port holders yet; absent if it has none. */
   readonly acceptsHeldPorts?: boolean;
+  /** The ports in HAProxy's configuration for each service's name holder; absent if it serves no calls by name. */
+  readonly names?: Readonly<Record<string, readonly number[]>>;
   readonly reloads: Reloads;
   /** The number of changes that were applied through HAProxy's runtime API. */
   readonly runtimeChanges: number;
@@ -101,6 +104,13 @@ export function serverStatuses({ registered, desired, current }: BalancerState):
       since: new Date(since).toISOString(),
     };
   });
+}
+
+export function nameStatuses({ current }: BalancerState): Record<string, number[]> {
+  const names = new Map<string, number[]>();
+  for (const { service, port } of [...(current?.configured ?? [])].flatMap((name) => namedPortOf(name) ?? []))
+    names.set(service, [...(names.get(service) ?? []), port]);
+  return Object.fromEntries(names);
 }
 
 function withoutEffect({ shown }: ParsedSettings): RejectedSetting[] {

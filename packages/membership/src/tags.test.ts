@@ -177,6 +177,24 @@ test('tags of more than 512 bytes are not announced', () => {
   expect(() => encodeTags(long(500))).toThrow(expect.objectContaining({ code: 'TAGS_TOO_LONG' }));
 });
 
+test('16 other ports fit next to the longest values, and more are rejected', () => {
+  const otherPorts = Array.from({ length: 16 }, (_, index) => 65_000 + index);
+  const check = { by: 'http', path: '/'.repeat(128) } as const;
+  const longest = {
+    ...backend,
+    service: 's'.repeat(32),
+    check,
+    release: 'r'.repeat(64),
+    settings: 'sticky=off',
+    identityPort: 7846,
+  };
+  expect(parseTags(encodeTags({ ...longest, protocol: 'https', otherPorts }))).toMatchObject({
+    tags: { otherPorts },
+  });
+  for (const wrong of [[...otherPorts, 1], [0], [65_536], []])
+    expect(() => encodeTags({ ...backend, otherPorts: wrong })).toThrow('ports');
+});
+
 test('the release survives a round trip next to routes that fill the tags', () => {
   const claims = Array.from({ length: 60 }, (_, index) => ({ route: `host${index}.example`, since: 1 }));
   const release = 'r'.repeat(64);

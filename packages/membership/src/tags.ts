@@ -29,6 +29,8 @@ export interface BackendTags {
   service: string;
   /** Where the app listens, 1-65535. */
   port: number;
+  /** The app's other TCP ports, for calls by name; 1 to 16 of them. */
+  otherPorts?: readonly number[];
   state: BackendState;
   /** The node's share of its service's traffic, 1-256. */
   weight: number;
@@ -104,6 +106,14 @@ const wireRoutes = v.pipe(
   v.transform((routes) => routes ?? []),
 );
 
+const OTHER_PORTS_MAX = 16;
+const wirePorts = v.pipe(
+  v.string(),
+  v.transform((text) => text.split(',')),
+  v.array(decimal(1, 65_535)),
+  v.maxLength(OTHER_PORTS_MAX, `must have at most ${OTHER_PORTS_MAX} ports`),
+);
+
 const wireVersion = v.literal(VERSION, `must be ${VERSION}, the version this node understands`);
 const ROLE = /^[a-z][a-z0-9-]{0,31}$/;
 const wireRole = word(ROLE, 'a lower-case word');
@@ -128,11 +138,12 @@ const WireBackend = v.object({
   id: v.exactOptional(decimal(1, 65_535)),
   app: v.exactOptional(v.picklist(APP_PROTOCOLS, `must be one of ${APP_PROTOCOLS.join(', ')}`)),
   rel: v.exactOptional(word(/^[A-Za-z0-9._-]{1,64}$/, 'at most 64 letters, digits and ._-')),
+  ports: v.exactOptional(wirePorts),
   more: v.exactOptional(word(/^[0-9a-f]{16}$/, '16 hexadecimal digits')),
 });
 
 /**
- * Encodes tags for Serf: `v role boot`, plus `svc port state w chk rt id app rel more` for a backend. `id` is
+ * Encodes tags for Serf: `v role boot`, plus `svc port state w chk rt id app rel ports more` for a backend. `id` is
  * omitted if the routes leave no room for it. Throws `TAGS_INVALID` if other nodes would reject the tags, and
  * `TAGS_TOO_LONG` if they exceed 512 bytes or the details exceed 256 KiB.
  */
@@ -175,13 +186,14 @@ export function parseTags(raw: Record<string, unknown>): { tags: Tags } | { refu
   }
   const backend = v.safeParse(WireBackend, raw);
   if (!backend.success) return { refused: complaint('tag', backend.issues[0]) };
-  const { role, boot, svc, port, state, w, chk, rt, id, app, rel, more } = backend.output;
+  const { role, boot, svc, port, state, w, chk, rt, id, app, rel, ports, more } = backend.output;
   const check: Check = chk === 'tcp' ? { by: 'tcp' } : { by: 'http', path: chk };
   const optional = {
     ...(rt && { claims: rt }),
     ...(id !== undefined && { identityPort: id }),
     ...(app !== undefined && { protocol: app }),
     ...(rel !== undefined && { release: rel }),
+    ...(ports && { otherPorts: ports }),
     ...(more !== undefined && { details: more }),
   };
   return { tags: { role, boot, service: svc, port, state, weight: w, check, ...optional } };
@@ -228,6 +240,7 @@ function wireBackend(tags: BackendTags, claims: readonly ServiceRoute[] | undefi
     ...(tags.identityPort !== undefined && { id: String(tags.identityPort) }),
     ...(tags.protocol !== undefined && { app: tags.protocol }),
     ...(tags.release !== undefined && { rel: tags.release }),
+    ...(tags.otherPorts && { ports: tags.otherPorts.join(',') }),
   };
 }
 

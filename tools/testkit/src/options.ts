@@ -7,6 +7,7 @@ export interface ContainerOptions {
   readonly name?: string;
   readonly hostname?: string;
   readonly env?: Readonly<Record<string, string>>;
+  readonly entrypoint?: readonly string[];
   readonly cmd?: readonly string[];
   /**
    * A name from `stage.network()`, or `container:ID` for the network of another container. Default: the engine's
@@ -67,6 +68,7 @@ export function createOptions(
     Image: options.image,
     ...(name !== undefined && { name }),
     ...(hostname !== undefined && { Hostname: hostname }),
+    ...(options.entrypoint && { Entrypoint: [...options.entrypoint] }),
     ...(cmd !== undefined && { Cmd: [...cmd] }),
     ...(user !== undefined && { User: user }),
     ...(healthCheck !== undefined && {

@@ -6,6 +6,7 @@ import { readIfPresent, writeIfChanged } from '@rollcall/templating/files';
 import { BalancerError } from '../errors.ts';
 import type { BackendsAndPorts } from '../haproxy/backends-and-ports.ts';
 import type { LoadBalancer, RouteMap } from '../haproxy/state.ts';
+import type { NameHolders } from '../held-ports/name-holders.ts';
 import type { Lock } from '../lock.ts';
 import type { Server } from '../server.ts';
 import { type Configuration, type ConfigurationSettings, makeConfiguration } from './render.ts';
@@ -29,6 +30,8 @@ export interface ConfigurationFileOptions {
   readonly settings: ConfigurationSettings;
   /** The ports that also accept the connections of a port holder; by default none. */
   readonly heldPorts?: () => readonly number[];
+  /** The name holders whose connections are accepted; by default none. */
+  readonly nameHolders?: () => NameHolders | undefined;
   /** Why HAProxy rejects a file, or undefined. */
   readonly check: (path: string) => Promise<string | undefined>;
   readonly haproxy: LoadBalancer;
@@ -61,8 +64,13 @@ export class ConfigurationFile {
 
   /** Throws what `makeConfiguration` throws. */
   make(template: TemplateSource, { servers }: Content, backendsAndPorts: BackendsAndPorts): Configuration {
-    const { settings, heldPorts } = this.#options;
-    return makeConfiguration(template, { ...settings, servers, sections: backendsAndPorts }, heldPorts?.());
+    const { settings, heldPorts, nameHolders } = this.#options;
+    return makeConfiguration(
+      template,
+      { ...settings, servers, sections: backendsAndPorts },
+      heldPorts?.(),
+      nameHolders?.(),
+    );
   }
 
   read(): Promise<string | undefined> {

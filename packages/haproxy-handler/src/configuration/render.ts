@@ -6,10 +6,12 @@ import {
   internalPortName,
   isInternalPort,
   isTlsPort,
+  namedPortOf,
   portName,
   portOf,
 } from '../haproxy/backends-and-ports.ts';
 import { FINGERPRINT_VARIABLE } from '../haproxy/output.ts';
+import type { NameHolders } from '../held-ports/name-holders.ts';
 import {
   CERTIFICATE_LIST,
   HANDLER_SOCKET,
@@ -24,6 +26,7 @@ import { NATIVE_REMOVED_HEADERS, NATIVE_SET_HEADERS } from '../routes/native-set
 import { endpoint, isTcp, type Server, serviceOf, WEB } from '../server.ts';
 import { bufferSizes, DEFAULT_MAX_HEADER_KB } from './buffers.ts';
 import { withHeldPorts } from './held-binds.ts';
+import { acceptsNamedPorts, withNamedPorts } from './named-binds.ts';
 import { serverWords } from './server-words.ts';
 import type { TemplateSource } from './templates.ts';
 
@@ -167,6 +170,7 @@ export function makeConfiguration(
   template: TemplateSource,
   values: ConfigurationValues,
   heldPorts: readonly number[] = [],
+  nameHolders: NameHolders = new Map(),
 ): Configuration {
   const { file } = template;
   const names = [...values.sections].sort();
@@ -180,11 +184,9 @@ export function makeConfiguration(
     );
   }
   const withoutServers = compiled.render({ ...all, omitServers: true });
-  const fingerprint = createHash('sha256')
-    .update(withHeldPorts(withoutServers, heldPorts))
-    .digest('hex')
-    .slice(0, 16);
   const placed = placesIn(withoutServers, names);
+  const withSockets = (text: string) => withNamedPorts(withHeldPorts(text, heldPorts), placed, nameHolders);
+  const fingerprint = createHash('sha256').update(withSockets(withoutServers)).digest('hex').slice(0, 16);
   const head = `# Made from ${file.replace(/\p{Cc}/gu, '?')} and kept up to date. Manual changes are overwritten.
 
 global
@@ -195,7 +197,7 @@ global
 `;
   // HAProxy rejects a file without a final newline, which some editors omit.
   const end = body.endsWith('\n') ? '' : '\n';
-  const text = `${head}\n${withHeldPorts(`${body}${end}`, heldPorts)}`;
+  const text = `${head}\n${withSockets(`${body}${end}`)}`;
   return { template, text, fingerprint, backendsAndPorts: new Set(placed), heldPorts };
 }
 
@@ -245,7 +247,9 @@ function templateValues(
   names: readonly string[],
 ): TemplateValues {
   const backends = new Map(
-    names.filter((name) => portOf(name) === undefined).map((name): [string, Server[]] => [name, []]),
+    names
+      .filter((name) => portOf(name) === undefined && !namedPortOf(name))
+      .map((name): [string, Server[]] => [name, []]),
   );
   for (const server of servers) backends.get(server.backend)?.push(server);
   const https = acmeThumbprint !== '';
@@ -347,7 +351,8 @@ function placesIn(body: string, names: readonly string[]): string[] {
     const backend = /^\s*# servers of (\S+)$/.exec(line)?.[1];
     if (backend && backend === section) found.add(backend);
   }
-  return names.filter((name) => found.has(name));
+  const hasNames = acceptsNamedPorts(body);
+  return names.filter((name) => found.has(name) || (hasNames && namedPortOf(name)));
 }
 
 /** Example values for a template: `web`, another HTTP service, and a TCP service. */

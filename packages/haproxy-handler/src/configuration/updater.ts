@@ -174,7 +174,7 @@ export class ConfigurationUpdater {
       const opensPorts = trial.configuration.heldPorts.length > 0 && !this.#acceptsHeldPorts;
       const why = opensPorts
         ? 'the balancer is ready for clients'
-        : `${template.file} or a setting has changed`;
+        : `${template.file}${trial.configuration.text.includes('\n# take ') ? ', a name holder' : ''} or a setting has changed`;
       await this.#reload(template, latest, why);
       await this.#accept(trial.configuration);
       return true;

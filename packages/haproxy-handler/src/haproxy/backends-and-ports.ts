@@ -4,8 +4,8 @@ import { type Server, WEB } from '../server.ts';
 
 /**
  * The names of the service backends and port frontends in HAProxy's configuration. A port is `*:5432` for
- * plain TCP, `tls*:5432` for routing by SNI, or `internal*:3000` for calls by name. Adding a name requires a
- * reload.
+ * plain TCP, `tls*:5432` for routing by SNI, `api*3000` at a name holder, or `internal*:3000` for calls by name
+ * that reach the balancer's own address. Adding a name requires a reload.
  */
 export type BackendsAndPorts = ReadonlySet<string>;
 
@@ -29,7 +29,22 @@ export function isInternalPort(name: string): boolean {
   return name.startsWith('internal*:');
 }
 
-/** Undefined for the name of a backend. */
+/** A port at the holder of a service's name. */
+export interface NamedPort {
+  readonly service: string;
+  readonly port: number;
+}
+
+export function namedPortName({ service, port }: NamedPort): string {
+  return `${service}*${port}`;
+}
+
+export function namedPortOf(name: string): NamedPort | undefined {
+  const [, service, port] = /^(.+)\*(\d+)$/.exec(name) ?? [];
+  return service === undefined ? undefined : { service, port: Number(port) };
+}
+
+/** The balancer's own port; undefined for a backend or a port of a name holder. */
 export function portOf(name: string): number | undefined {
   const digits = PORT.exec(name)?.[1];
   return digits === undefined ? undefined : Number(digits);

@@ -6,12 +6,14 @@ import {
   alertsIn,
   countStreams,
   FINGERPRINT_VARIABLE,
+  parseConnectionCounts,
   parseFingerprint,
   parseNewVersion,
   parseProcesses,
   parseRouteMap,
   parseServerLoads,
   parseServersState,
+  type ServerLoad,
 } from './output.ts';
 import type { CurrentServer, HaproxyState, LoadBalancer, Step } from './state.ts';
 
@@ -25,6 +27,9 @@ const NO_STATES = '1\n# be_id be_name srv_id srv_name srv_addr\n';
 
 /** The arguments select all proxies (-1), their backends and servers (2 + 4), and all server IDs (-1). */
 const SHOW_LOADS = 'show stat -1 6 -1';
+
+/** These backends carry calls by name past a service's own backend. The first one's table counts them by server. */
+const DIRECT = ['rollcall:direct-tcp', 'rollcall:direct-h1', 'rollcall:direct-h2'];
 
 /** HAProxy takes up to 16 KiB for a command with its payload. */
 const ROUTES_BYTES_MAX = 8_192;
@@ -72,17 +77,27 @@ export class Haproxy implements LoadBalancer {
       throw new BalancerError('BACKEND_MISSING', `HAProxy's configuration has no backend "${WEB}"`);
     }
     const { fingerprint, configured } = parseFingerprint(variable);
-    const old = oldLoads.filter((text) => text !== '').map(parseServerLoads);
+    const old = oldLoads.map((text) => (text === '' ? undefined : parseServerLoads(text)));
+    const direct = await Promise.all([
+      this.#directCalls(worker, current),
+      ...oldWorkers.map((pid, index) => this.#directCalls(pid, old[index])),
+    ]);
     const servers = new Map<string, CurrentServer>();
     for (const server of parseServersState(state)) {
       // A template may have other backends, which are not changed.
       if (!configured.has(server.backend)) continue;
       const key = keyOf(server);
       const { inFlight = 0, requests = 0 } = current.get(key) ?? {};
-      const inOld = old.reduce((sum, each) => sum + (each.get(key)?.inFlight ?? 0), 0);
-      servers.set(key, { ...server, inFlight: inFlight + inOld, requests });
+      const inOld = old.reduce((sum, each) => sum + (each?.get(key)?.inFlight ?? 0), 0);
+      const inDirect = direct.reduce((sum, each) => sum + (each?.get(key) ?? 0), 0);
+      servers.set(key, { ...server, inFlight: inFlight + inOld + inDirect, requests });
     }
     return { worker, fingerprint, configured, routeMap: parseRouteMap(map), oldWorkers, servers };
+  }
+
+  async #directCalls(pid: number, loads: ReadonlyMap<string, ServerLoad> | undefined) {
+    if (!DIRECT.some((backend) => loads?.get(`${backend}/BACKEND`)?.inFlight)) return undefined;
+    return parseConnectionCounts(await this.#askOld(pid, `show table ${DIRECT[0]}`));
   }
 
   async currentWorker(): Promise<number | undefined> {

@@ -87,6 +87,12 @@ export function parseServerLoads(text: string): Map<string, ServerLoad> {
   );
 }
 
+/** Reads `show table` for a table that stores `conn_cur`: the open connections by key. */
+export function parseConnectionCounts(text: string): Map<string, number> {
+  const rows = text.matchAll(/^0x\S+ key=(\S+) .*\bconn_cur=(\d+)/gm);
+  return new Map([...rows].map(([, key = '', count]) => [key, Number(count)]));
+}
+
 /** Reads these columns of a table. Splits a row only as far as needed, as there is one for each server. */
 function columnReader<Name extends string>(header: string, separator: string, names: readonly Name[]) {
   const columns = header.replace(/^# /, '').split(separator);

@@ -10,6 +10,7 @@ import {
   stateAfter,
   targetOf,
 } from '../haproxy/state.ts';
+import type { NameHolders } from '../held-ports/name-holders.ts';
 import { type NodeEvent, serverEvents } from '../history/server-events.ts';
 import type { Lock } from '../lock.ts';
 import { type AwayService, servicesAway, withoutTaken } from '../routes/away-services.ts';
@@ -19,6 +20,7 @@ import {
   NO_MEMBERS,
   updateMemberAddresses,
 } from '../routes/member-addresses.ts';
+import { namedPorts } from '../routes/named-ports.ts';
 import { serversInDeploy } from '../routes/releases.ts';
 import { type Routing, routingOf } from '../routes/routing.ts';
 import { internalPorts } from '../routes/service-names.ts';
@@ -38,6 +40,7 @@ export interface ReconcilerOptions {
   readonly self: Self;
   /** The ports that calls by name cannot use; undefined if the balancer serves no such calls. */
   readonly reservedPorts?: readonly number[] | undefined;
+  readonly nameHolders?: () => NameHolders | undefined;
   readonly failedGraceMs: number;
   /** Held while HAProxy's servers are read and changed. */
   readonly lock: Lock;
@@ -115,11 +118,15 @@ export class Reconciler {
 
   /** The servers and routes that HAProxy starts with. */
   get content(): ServiceContent {
-    const { view, self, reservedPorts } = this.#options;
-    const { registered, desired, routing } = this.#state;
+    const { view, self, reservedPorts, nameHolders } = this.#options;
+    const { registered, desired, routing, away } = this.#state;
     const members = view()?.members.flatMap(backendOf);
     const sections = (nodes: readonly Backend[]) =>
-      new Set([...neededBy(nodes, self.ports), ...internalPorts(nodes, reservedPorts)]);
+      new Set([
+        ...neededBy(nodes, self.ports),
+        ...internalPorts(nodes, reservedPorts),
+        ...namedPorts([...away, ...nodes], nameHolders?.()),
+      ]);
     return {
       servers: withSmallestWeights(desired),
       routeMap: routing.routeMap,
@@ -216,13 +223,18 @@ export class Reconciler {
     return { desired, current: current.servers, earlierNodes: [...this.#instances.keys()] };
   }
 
-  /** A new server waits until HAProxy has its backend and its port for calls by name. */
+  /** A new server waits until HAProxy has its backend and its ports for calls by name. */
   #possibleServers(desired: readonly RegisteredServer[], current: HaproxyState): RegisteredServer[] {
-    const { reservedPorts, unavailable } = this.#options;
-    const missing = [...internalPorts(desired, reservedPorts)].filter(
-      (name) => !current.configured.has(name) && !unavailable().has(name),
-    );
-    const lacksPort = ({ port }: RegisteredServer) => missing.some((name) => name === internalPortName(port));
+    const { reservedPorts, unavailable, nameHolders } = this.#options;
+    const missing = [
+      ...internalPorts(desired, reservedPorts),
+      ...namedPorts(desired, nameHolders?.()),
+    ].filter((name) => !current.configured.has(name) && !unavailable().has(name));
+    const lacksPort = (server: RegisteredServer) =>
+      missing.length > 0 &&
+      [internalPortName(server.port), ...namedPorts([server], nameHolders?.())].some((name) =>
+        missing.includes(name),
+      );
     return desired.filter(
       (server) =>
         current.configured.has(server.backend) && (!lacksPort(server) || current.servers.has(keyOf(server))),
@@ -280,6 +292,7 @@ export class Reconciler {
       isUp: isUpBy(nodes, current),
       ownPorts: self.ports,
       reservedPorts: this.#options.reservedPorts,
+      nameHolders: this.#options.nameHolders?.(),
       routeMap,
       configured: current?.configured,
       unavailable: unavailable(),

@@ -10,6 +10,7 @@ export interface AwayService {
   readonly routes: readonly ServiceRoute[];
   /** Its app's port, for calls by name. Earlier versions did not record it. */
   readonly port?: number;
+  readonly otherPorts?: readonly number[];
   /** The settings also apply to requests that wait for the service's next node. */
   readonly settings?: string;
 }
@@ -32,13 +33,17 @@ export function servicesAway(
   const present = new Set(servers.map(({ backend }) => backend));
   const gone = new Map<
     string,
-    { service: string; port: number; routes: Map<Route, number>; settings: string | undefined }
+    Pick<RegisteredServer, 'service' | 'port' | 'otherPorts'> & {
+      routes: Map<Route, number>;
+      settings: string | undefined;
+    }
   >();
-  for (const { backend, service, port, routes } of had.servers) {
+  for (const { backend, service, port, otherPorts, routes } of had.servers) {
     if (present.has(backend)) continue;
     const entry = gone.get(backend) ?? {
       service,
       port,
+      ...(otherPorts && { otherPorts }),
       routes: new Map<Route, number>(),
       settings: currentSettings(had.servers, backend),
     };
@@ -50,10 +55,9 @@ export function servicesAway(
   }
   const staying = before.filter(({ backend }) => !present.has(backend) && !gone.has(backend));
   if (staying.length === before.length && gone.size === 0) return before;
-  const added = [...gone].map(([backend, { service, port, routes, settings }]) => ({
-    service,
+  const added = [...gone].map(([backend, { routes, settings, ...service }]) => ({
+    ...service,
     backend,
-    port,
     routes: [...routes].map(([route, since]) => ({ route, since })),
     ...(settings !== undefined && { settings }),
   }));

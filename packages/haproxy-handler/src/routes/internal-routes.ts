@@ -1,5 +1,6 @@
 import { INTERNAL_ROUTE, type Route, type ServiceRoute } from '@rollcall/membership';
 import { type BackendsAndPorts, internalPortName } from '../haproxy/backends-and-ports.ts';
+import type { NameHolders } from '../held-ports/name-holders.ts';
 import { WEB_PORT } from '../ports.ts';
 import { type RegisteredServer, serviceOf } from '../server.ts';
 import { byBackend } from '../servers/by-backend.ts';
@@ -10,6 +11,7 @@ interface Input {
   readonly servers: readonly RegisteredServer[];
   readonly away: readonly AwayService[];
   readonly reservedPorts?: readonly number[] | undefined;
+  readonly nameHolders?: NameHolders | undefined;
   readonly configured: BackendsAndPorts | undefined;
   readonly unavailable: ReadonlyMap<string, string>;
 }
@@ -44,7 +46,7 @@ export function internalRouting(input: Input): { granted: string[]; rejected: Re
     if (configured?.has(backend) ?? true) granted.push(service);
     const isOpen = (name: string) => ports.has(name) && !unavailable.has(name);
     const closed = own.find(({ port }) => !isOpen(internalPortName(port)));
-    if (closed)
+    if (closed && !input.nameHolders?.has(service))
       reject(`cannot use port ${closed.port}, which is taken on the balancer; call http://${service}/`);
   }
   return { granted, rejected };

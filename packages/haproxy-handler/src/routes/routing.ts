@@ -2,6 +2,7 @@ import { INTERNAL_ROUTE, portRouteOf, type Route } from '@rollcall/membership';
 import type { ParsedSettings } from '@rollcall/service-settings';
 import { type BackendsAndPorts, isOwnPort, lostPorts, portName } from '../haproxy/backends-and-ports.ts';
 import { mapKey, type RouteMap, WILDCARDS_KEY } from '../haproxy/state.ts';
+import type { NameHolders } from '../held-ports/name-holders.ts';
 import { HTTPS_PORT } from '../ports.ts';
 import { type RegisteredServer, serviceOf } from '../server.ts';
 import { byBackend } from '../servers/by-backend.ts';
@@ -11,6 +12,7 @@ import type { AwayService } from './away-services.ts';
 import { currentSettings, parseCached } from './current-settings.ts';
 import { distinctServices } from './distinct-services.ts';
 import { internalRouting } from './internal-routes.ts';
+import { namedPortEntries } from './named-ports.ts';
 import { releaseEntry, serversInDeploy } from './releases.ts';
 import { nameEntries } from './service-names.ts';
 import { settingsEntries } from './settings-entries.ts';
@@ -24,6 +26,7 @@ export interface RoutingInput {
   readonly ownPorts: readonly number[];
   /** The ports that calls by name cannot use; undefined if the balancer serves no such calls. */
   readonly reservedPorts?: readonly number[] | undefined;
+  readonly nameHolders?: NameHolders | undefined;
   /** The current routes; undefined when they are not known. */
   readonly routeMap: RouteMap | undefined;
   /** HAProxy's current backends and ports; undefined while it does not respond. */
@@ -114,7 +117,11 @@ export function routingOf(input: RoutingInput): Routing {
   const internal = internalRouting(input);
   for (const service of internal.granted) granted.get(service)?.push(INTERNAL_ROUTE);
   rejected.push(...internal.rejected);
-  if (input.reservedPorts) entries.push(...nameEntries(services));
+  if (input.reservedPorts)
+    entries.push(
+      ...nameEntries(services),
+      ...namedPortEntries([...input.away, ...input.servers], input.nameHolders),
+    );
   for (const own of granted.values()) own.sort();
   if (entries.some(([key]) => key.startsWith('*.'))) entries.push([WILDCARDS_KEY, 'wildcards']);
   const settings = settingsByBackend(input);

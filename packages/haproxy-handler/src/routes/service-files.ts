@@ -12,6 +12,7 @@ const AwayFile = v.array(
     /** The routes, under the key that earlier versions use. */
     claims: v.array(v.object({ route: v.string(), since: v.number() })),
     port: v.exactOptional(v.number()),
+    otherPorts: v.exactOptional(v.array(v.number())),
     settings: v.exactOptional(v.string()),
   }),
 );

@@ -1,6 +1,6 @@
 /*
- * Calls by name, such as http://api:3000. Docker resolves the name to the balancers, which listen on port 80 and on each
- * service's own port, and choose the service by the Host header. Only the port separates these calls from public
+ * Calls by name from containers that resolve a name to the balancers instead of its holder. The balancers listen on port 80
+ * and on each service's own port, and choose the service by the Host header. Only the port separates these calls from public
  * requests: an address cannot, because Docker's proxy and trusted proxies make outside clients look like neighbors.
  */
 import { portRouteOf } from '@rollcall/membership';

@@ -31,6 +31,7 @@ const NodeFile = v.object({
   routes: v.exactOptional(v.array(v.object({ route, since: timestamp }))),
   identityPort: v.exactOptional(whole(1, 65_535)),
   settings: v.exactOptional(v.string()),
+  otherPorts: v.exactOptional(v.array(whole(1, 65_535))),
   release: v.exactOptional(v.string()),
   protocol: v.exactOptional(v.picklist(APP_PROTOCOLS)),
 });
@@ -105,7 +106,7 @@ export class NodeFiles {
 
 function fileOf(server: RegisteredServer): v.InferInput<typeof NodeFile> {
   const { name, service, routes, address, port, weight, boot, mode, since } = server;
-  const { identityPort, settings, protocol, release } = server;
+  const { identityPort, settings, protocol, release, otherPorts } = server;
   return {
     name,
     service,
@@ -120,5 +121,6 @@ function fileOf(server: RegisteredServer): v.InferInput<typeof NodeFile> {
     ...(settings !== undefined && { settings }),
     ...(protocol !== undefined && { protocol }),
     ...(release !== undefined && { release }),
+    ...(otherPorts && { otherPorts: [...otherPorts] }),
   };
 }

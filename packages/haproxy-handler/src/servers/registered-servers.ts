@@ -171,7 +171,7 @@ const candidateOfServer = new WeakMap<RegisteredServer, Candidate>();
 
 function serverOf(candidate: Candidate, since: number, drains: Drains): RegisteredServer {
   const { name, address, tags } = candidate;
-  const { port, weight, boot, service, identityPort, settings, protocol, release } = tags;
+  const { port, weight, boot, service, identityPort, settings, protocol, release, otherPorts } = tags;
   const routes = routesOf(tags);
   const server: RegisteredServer = {
     name,
@@ -188,6 +188,7 @@ function serverOf(candidate: Candidate, since: number, drains: Drains): Register
     ...(settings !== undefined && { settings }),
     ...(protocol !== undefined && { protocol }),
     ...(release !== undefined && { release }),
+    ...(otherPorts && { otherPorts }),
   };
   candidateOfServer.set(server, candidate);
   return server;

@@ -42,9 +42,10 @@ local function by_key(txn, servers, list, key)
   return name
 end
 
-local function next_name(list)
-  list.turn = (list.turn or 0) % #list.names + 1
-  return list.names[list.turn]
+local function next_name(list, turn)
+  turn = turn or 'turn'
+  list[turn] = (list[turn] or 0) % #list.names + 1
+  return list.names[list[turn]]
 end
 
 local function least_busy(servers, list)
@@ -68,14 +69,16 @@ function balance.choose_server(txn)
   return least_busy(proxy.servers, list) or ''
 end
 
--- Returns the address of the backend's next server that is up, in rotation, or nil if there is none.
-function balance.next_address(txn, backend)
+-- Returns the address and name of the backend's next server that is up, in rotation, or nil if there is none. Optionally,
+-- `turn` names a separate rotation, and `is_excluded(name)` skips servers.
+function balance.next_address(txn, backend, turn, is_excluded)
   local proxy = core.backends[backend]
   if not proxy then return nil end
   local list = server_list(txn, backend)
   for _ = 1, #list.names do
-    local server = if_up(proxy.servers, next_name(list))
-    if server then return server:get_addr() end
+    local name = next_name(list, turn)
+    local server = not (is_excluded and is_excluded(name)) and if_up(proxy.servers, name)
+    if server then return server:get_addr(), name end
   end
   return nil
 end
