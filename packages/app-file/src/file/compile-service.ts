@@ -1,4 +1,5 @@
 /** Compiles one service of a Compose project. */
+import { resolveReferences } from './references.ts';
 import { posix } from 'node:path';
 import {
   CliError,
@@ -45,12 +46,12 @@ export interface CompiledService {
 /** @param isJob another service waits for it to complete */
 export function compileService(
   name: string,
-  definition: unknown,
   project: ProjectKeys,
   isJob: boolean,
 ): CompiledService {
   const at = ['services', name];
-  const problems = misspelledExtensions(definition, at);
+  const { definition, problems } = resolveReferences(name, project.services ?? {});
+  problems.push(...misspelledExtensions(definition, at));
   const reject: Reject = (key, reason) =>
     problems.push({ path: [...at, ...key.split('.').filter(Boolean)], reason });
   const parse = <Schema extends v.GenericSchema>(schema: Schema, value: unknown, path: readonly string[]) => {
@@ -155,14 +156,15 @@ function fileSources(
 }
 
 function plainService(base: AppService, keys: PlainKeys, isJob: boolean, reject: Reject): AppService {
-  if (base.count > 1) {
-    reject(
-      keys.scale === undefined ? 'deploy.replicas' : 'scale',
-      `cannot exceed 1 for a plain container: add ${EXTENSION}`,
-    );
+  if (base.count > 1 && (hasStaticAddress(base) || keys.ports?.some(({ published = '' }) => /^[1-9]\d*$/.test(published)))) {
+    reject(keys.scale === undefined ? 'deploy.replicas' : 'scale', 'cannot exceed 1 with a fixed host port or address');
   }
   const extras = { ...base.spec.extras, ...plainSettings(keys, isJob) };
   return { ...base, spec: { ...base.spec, ...(isJob && { isJob }), extras } };
+}
+
+function hasStaticAddress({ spec }: AppService): boolean {
+  return spec.extras?.networks?.some(({ ipv4, ipv6, mac }) => ipv4 ?? ipv6 ?? mac) ?? false;
 }
 
 function nodeService(base: AppService, keys: NodeKeys, own: ServiceExtension, reject: Reject): AppService {
@@ -174,6 +176,8 @@ function nodeService(base: AppService, keys: NodeKeys, own: ServiceExtension, re
     reject('environment.ROLLCALL_ROUTE', `is not allowed: use ${EXTENSION}.route`);
   if (env['ROLLCALL_PORT'] === NO_PORT && routes.length > 0)
     reject(`${EXTENSION}.route`, 'is not allowed for a worker (port: none)');
+  if (env['ROLLCALL_PORT'] === NO_PORT && hasStaticAddress(base))
+    reject('networks', `cannot give a worker's nodes one address: remove it, or remove ${EXTENSION}`);
   if (base.spec.command && env['ROLLCALL_COMMAND'])
     reject('command', 'cannot be combined with ROLLCALL_COMMAND: remove one');
   const { order, parallelism } = keys.deploy?.update_config ?? {};

@@ -32,8 +32,8 @@ export function compileApp(document: unknown): Compiled {
   const [project = { services: servicesOf(document) }, cluster = {}] = [top.output, own.output];
   const { name = '', services: definitions = {}, volumes = {} } = project;
   const jobs = new Set(Object.values(definitions).flatMap(awaitedJobs));
-  const compiled = Object.entries(definitions).map(([service, definition]) =>
-    compileService(service, definition, project, jobs.has(service)),
+  const compiled = Object.keys(definitions).map((service) =>
+    compileService(service, project, jobs.has(service)),
   );
   const services = compiled.flatMap(({ service }) => service ?? []);
   const problems = [
@@ -80,15 +80,9 @@ function awaitedJobs(definition: unknown): string[] {
     .map(([service]) => service);
 }
 
-function projectProblems({ name = '', networks = {} }: ProjectKeys): Problem[] {
+function projectProblems({ name = '' }: ProjectKeys): Problem[] {
   const problems: Problem[] = [];
   if (!isClusterName(name)) problems.push({ path: ['name'], reason: `must be ${CLUSTER_NAME_SYNTAX}` });
-  for (const [key, network] of Object.entries(networks)) {
-    if (network.external || (key === 'default' && network.name === `${name}_default`)) continue;
-    const reason =
-      "is not supported: all services share the cluster's network. Remove it, also from the services";
-    problems.push({ path: ['networks', key], reason });
-  }
   return problems;
 }
 

@@ -1,7 +1,11 @@
 /** Translates the Compose keys that configure a container into the settings of a spec. */
+
 import { type ExtraSettings, mountPath, type RunSettings } from '@rollcall/deploy';
 import { changedRunSettings } from '../settings/run-settings.ts';
+import { hostConfig } from './engine-keys.ts';
 import type { CommonKeys, PlainKeys, ProjectKeys } from './keys.ts';
+import { networkSettings } from './networks.ts';
+import { withoutEmpty } from './values.ts';
 
 type Mount = NonNullable<CommonKeys['volumes']>[number];
 
@@ -107,12 +111,19 @@ export function extraSettings(keys: CommonKeys, project: ProjectKeys): ExtraSett
     pidsLimit: deploy?.resources?.limits?.pids ?? keys.pids_limit,
     memoryReservation: deploy?.resources?.reservations?.memory ?? keys.mem_reservation,
     externalVolumes: external,
+    hostname: keys.hostname,
+    domainName: keys.domainname,
+    stopSignal: keys.stop_signal,
+    tty: keys.tty,
+    stdinOpen: keys.stdin_open,
+    hostConfig: hostConfig(keys, deploy?.resources?.reservations?.devices),
+    ...networkSettings(keys, project),
   });
 }
 
 /** The settings that only a plain container can have. */
 export function plainSettings(keys: PlainKeys, isJob: boolean): ExtraSettings {
-  const { ports = [], networks = {}, stop_grace_period: graceMs } = keys;
+  const { ports = [], stop_grace_period: graceMs } = keys;
   return withoutEmpty({
     ports: ports.map(({ target, protocol = 'tcp', host_ip = '', published = '' }) => ({
       target: `${target}/${protocol}`,
@@ -120,19 +131,19 @@ export function plainSettings(keys: PlainKeys, isJob: boolean): ExtraSettings {
       hostPort: published,
     })),
     restartPolicy: isJob ? 'no' : keys.restart,
-    aliases: Object.values(networks).flatMap(({ aliases = [] }) => aliases),
-    hostname: keys.hostname,
     init: keys.init,
-    stopSignal: keys.stop_signal,
+    postStart: hookSettings(keys.post_start),
+    preStop: hookSettings(keys.pre_stop),
+    replicated: (keys.deploy?.replicas ?? keys.scale ?? 1) > 1,
     stopSeconds: graceMs === undefined ? undefined : Math.ceil(graceMs / 1000),
   });
 }
 
-/** Drops what has no effect, so that a spec equals itself after it was stored as JSON. */
-function withoutEmpty<T extends object>(values: T): { [Key in keyof T]?: Exclude<T[Key], undefined> } {
-  const isEmpty = (value: unknown) =>
-    value === undefined ||
-    value === false ||
-    (typeof value === 'object' && Object.keys(value ?? {}).length === 0);
-  return Object.fromEntries(Object.entries(values).filter(([, value]) => !isEmpty(value))) as never;
+function hookSettings(hooks: PlainKeys['post_start'] = []) {
+  return hooks.map(({ command = [], user, privileged, working_dir: workingDirectory, environment = {} }) => {
+    const env = Object.entries(environment).flatMap(([name, value]) =>
+      value === null ? [] : `${name}=${value}`,
+    );
+    return { command, ...withoutEmpty({ user, privileged, workingDirectory, env }) };
+  });
 }

@@ -3,7 +3,7 @@
 import { MAX_NODES, ORDERS } from '@rollcall/deploy';
 import { CONDITIONS } from '@rollcall/drivers';
 import * as v from 'valibot';
-import { NO_TERMINAL } from './problems.ts';
+import { deviceRequests, engineKeys } from './engine-keys.ts';
 import {
   boolean,
   bytes,
@@ -17,9 +17,9 @@ import {
   scalar,
   text,
   texts,
+  textsByName,
 } from './values.ts';
 
-const textsByName = v.record(v.string(), text);
 const replicas = integer(0, MAX_NODES);
 const ulimit = integer(-1, Number.MAX_SAFE_INTEGER);
 
@@ -48,12 +48,37 @@ const fileMount = mapping({
   gid: only(['0'], READABLE),
 });
 
+/** A key that has no effect under `docker compose up` either. */
+const ignored = v.unknown();
+
+const priority = integer(-(2 ** 31), 2 ** 31);
+const serviceNetwork = mapping({
+  aliases: texts,
+  ipv4_address: text,
+  ipv6_address: text,
+  link_local_ips: texts,
+  mac_address: text,
+  interface_name: text,
+  driver_opts: textsByName,
+  priority,
+  gw_priority: priority,
+});
+
+const hooks = v.array(
+  mapping({ command: texts, user: text, privileged: boolean, working_dir: text, environment: v.record(v.string(), v.nullable(text)) }),
+);
+
 const deploy = {
   replicas,
-  mode: only(['replicated'], 'is not supported: remove it'),
+  mode: ignored,
+  labels: ignored,
+  placement: ignored,
+  endpoint_mode: ignored,
+  update_config: ignored,
+  rollback_config: ignored,
   resources: mapping({
     limits: mapping({ memory: bytes, cpus, pids: integer(-1, 2 ** 31) }),
-    reservations: mapping({ memory: bytes }),
+    reservations: mapping({ memory: bytes, devices: deviceRequests, cpus: ignored, generic_resources: ignored }),
   }),
   // On one host, Compose ignores `delay` and `window` too.
   restart_policy: mapping({
@@ -65,14 +90,14 @@ const deploy = {
 };
 
 const common = {
+  ...engineKeys,
   image: text,
   // Compose builds the image, so it honors every key in here.
   build: v.record(v.string(), v.unknown()),
   platform: text,
-  pull_policy: only(
-    ['always', 'never', 'missing', 'if_not_present', 'build'],
-    'is not supported: use always, missing or never',
-  ),
+  // A deploy is the only occasion to pull.
+  pull_policy: v.pipe(text, v.transform((policy) => (/^(refresh|daily|weekly|every_.+)$/.test(policy) ? 'always' : policy))),
+  pull_refresh_after: ignored,
   command: texts,
   entrypoint: texts,
   environment: v.record(v.string(), v.nullable(text)),
@@ -84,12 +109,10 @@ const common = {
     v.string(),
     mapping({ condition: v.picklist(CONDITIONS), required: boolean, restart: boolean }),
   ),
-  links: v.array(
-    scalar('is not supported with an alias: use the name of the service', (link) => {
-      const [service, alias = service] = link.split(':');
-      return alias === service ? link : undefined;
-    }),
-  ),
+  networks: v.record(v.string(), serviceNetwork),
+  links: texts,
+  external_links: texts,
+  mac_address: text,
   expose: texts,
   // Nodes do not publish them: they are for `docker compose up`, and clients use the route.
   ports: v.array(
@@ -119,12 +142,9 @@ const common = {
   user: text,
   working_dir: text,
   labels: textsByName,
-  logging: mapping({
-    driver: scalar('cannot be none, because a deploy reads the log: use local', (driver) =>
-      driver === 'none' ? undefined : driver,
-    ),
-    options: textsByName,
-  }),
+  // Compose has added their content to `labels`.
+  label_file: texts,
+  logging: mapping({ driver: text, options: textsByName }),
   extra_hosts: texts,
   dns: texts,
   sysctls: textsByName,
@@ -132,12 +152,8 @@ const common = {
   cap_add: texts,
   cap_drop: texts,
   group_add: texts,
-  security_opt: v.array(
-    // Docker's CLI reads a seccomp profile from a file; the engine does not.
-    scalar('is not supported with a seccomp profile', (option) =>
-      /^seccomp[=:](?!unconfined$)/.test(option) ? undefined : option,
-    ),
-  ),
+  security_opt: texts,
+  credential_spec: ignored,
   privileged: boolean,
   read_only: boolean,
   init: boolean,
@@ -152,42 +168,52 @@ const common = {
   profiles: texts,
   develop: v.unknown(),
   attach: boolean,
-  container_name: rejected('remove it. Other services reach this one by its service name'),
-  network_mode: rejected("remove it. Every container joins the cluster's network"),
+  container_name: text,
+  hostname: text,
+  domainname: text,
+  stop_signal: text,
+  use_api_socket: only(['false'], 'is not supported: mount /var/run/docker.sock'),
   pre_start: rejected('use x-rollcall.before-deploy'),
-  tty: only(['false'], String(NO_TERMINAL)),
-  stdin_open: only(['false'], String(NO_TERMINAL)),
+  tty: boolean,
+  stdin_open: boolean,
 };
+
+const plainOnly = rejected('only a plain container can have it. Remove it, or remove x-rollcall');
 
 /** A service with `x-rollcall`. */
 export const nodeKeys = mapping({
   ...common,
-  networks: v.record(v.string(), mapping({})),
   deploy: mapping({
     ...deploy,
     update_config: mapping({
       order: v.picklist(ORDERS),
       parallelism: replicas,
-      failure_action: only(['rollback'], 'is not supported: a failed deploy is always rolled back'),
-      monitor: rejected('use --watch'),
+      failure_action: ignored,
+      monitor: ignored,
+      delay: ignored,
+      max_failure_ratio: ignored,
     }),
   }),
-  hostname: rejected('each node has its own name'),
-  stop_signal: rejected('set STOPSIGNAL in the Dockerfile'),
+  network_mode: plainOnly,
+  mac_address: plainOnly,
+  pid: plainOnly,
+  uts: plainOnly,
+  ipc: only(['host', 'private', 'shareable', 'none'], 'cannot refer to a container: remove x-rollcall'),
+  post_start: plainOnly,
+  pre_stop: plainOnly,
 });
 
 /** A service without `x-rollcall`. */
 export const plainKeys = mapping({
   ...common,
-  networks: v.record(v.string(), mapping({ aliases: texts })),
   deploy: mapping(deploy),
-  hostname: text,
-  stop_signal: text,
+  post_start: hooks,
+  pre_stop: hooks,
 });
 
 export type NodeKeys = v.InferOutput<typeof nodeKeys>;
 export type PlainKeys = v.InferOutput<typeof plainKeys>;
-export type CommonKeys = Omit<NodeKeys | PlainKeys, 'hostname' | 'stop_signal'>;
+export type CommonKeys = NodeKeys | PlainKeys;
 
 const fileDefinitions = v.record(
   v.string(),
@@ -211,7 +237,10 @@ export const projectKeys = mapping({
   ),
   networks: v.record(
     v.string(),
-    mapping({ name: text, external: boolean, driver: only(['bridge'], 'is not supported: remove it') }),
+    mapping({
+      name: text, external: boolean, driver: text, driver_opts: textsByName, labels: textsByName, internal: boolean, attachable: ignored, enable_ipv4: boolean, enable_ipv6: boolean,
+      ipam: mapping({ driver: text, options: textsByName, config: v.array(mapping({ subnet: text, ip_range: text, gateway: text, aux_addresses: textsByName })) }),
+    }),
   ),
   secrets: fileDefinitions,
   configs: fileDefinitions,

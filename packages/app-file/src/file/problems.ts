@@ -1,6 +1,6 @@
 /** What is wrong in an app file, and where. */
 import { relative } from 'node:path';
-import { CliError, counted, msg, suggest, type Text } from '@rollcall/deploy';
+import { CliError, counted, msg, type Text } from '@rollcall/deploy';
 import * as v from 'valibot';
 import type { ComposeFile } from '../find-files.ts';
 import { mappingAt } from './values.ts';
@@ -13,14 +13,11 @@ export interface Problem {
   readonly reason: Text;
 }
 
-/** A schema's messages are strings, so `issueProblems` restores this one. */
-export const NO_TERMINAL = msg`is not supported: remove it, and use ${suggest('exec')} for a terminal`;
-
 /** Turns a schema's issues into problems. The schema's messages are the reasons. */
 export function issueProblems(issues: readonly v.BaseIssue<unknown>[], at: readonly string[]): Problem[] {
   return issues.map(({ path = [], message }) => ({
     path: [...at, ...path.flatMap(({ key }) => (typeof key === 'string' ? [key] : []))],
-    reason: message === String(NO_TERMINAL) ? NO_TERMINAL : message,
+    reason: message,
   }));
 }
 

@@ -38,6 +38,7 @@ export function scalar<Value>(
 
 export const text = scalar('must be a single value', (value) => value);
 export const texts = v.array(text, 'must be a list');
+export const textsByName = v.record(v.string(), text);
 
 export const boolean = scalar('must be true or false', (value) => {
   if (/^\s*(true|yes|on|1)\s*$/i.test(value)) return true;
@@ -122,4 +123,13 @@ function withoutIgnored(value: unknown, isOwn: boolean): Record<string, unknown>
   if (isOwn)
     return Object.fromEntries(entries.map(([key, each]) => [key.toLowerCase().replaceAll('_', '-'), each]));
   return Object.fromEntries(entries.filter(([key]) => !key.startsWith('x-')));
+}
+
+/** Drops what has no effect, so that a spec equals itself after it was stored as JSON. */
+export function withoutEmpty<T extends object>(values: T): { [Key in keyof T]?: Exclude<T[Key], undefined> } {
+  const isEmpty = (value: unknown) =>
+    value === undefined ||
+    value === false ||
+    (typeof value === 'object' && Object.keys(value ?? {}).length === 0);
+  return Object.fromEntries(Object.entries(values).filter(([, value]) => !isEmpty(value))) as never;
 }
