@@ -1,5 +1,6 @@
 /** Reads an app from its Compose project, with everything that is stored on this machine. */
 
+import { withSeccompProfiles } from './seccomp.ts';
 import { readFile } from 'node:fs/promises';
 import { posix, win32 } from 'node:path';
 import { type BuildRecord, type Progress, type Provenance, volumeSource } from '@rollcall/deploy';
@@ -25,7 +26,7 @@ export async function readApp(project: Project, name: string | undefined, progre
     progress.warn(warning);
   const { app, problems } = compileApp(document);
   if (!app) throw invalidFile(project.describe(problems));
-  return app;
+  return await withSeccompProfiles(app, project);
 }
 
 /** The contents of each service's secrets and configs. */

@@ -163,7 +163,7 @@ function plainService(base: AppService, keys: PlainKeys, isJob: boolean, reject:
   return { ...base, spec: { ...base.spec, ...(isJob && { isJob }), extras } };
 }
 
-function hasStaticAddress({ spec }: AppService): boolean {
+export function hasStaticAddress({ spec }: AppService): boolean {
   return spec.extras?.networks?.some(({ ipv4, ipv6, mac }) => ipv4 ?? ipv6 ?? mac) ?? false;
 }
 

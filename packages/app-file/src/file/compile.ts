@@ -5,7 +5,7 @@ import { CLUSTER_NAME_SYNTAX, isClusterName, withTag } from '@rollcall/deploy';
 import { multiHostRules } from '@rollcall/drivers';
 import type { ImageSource } from '../images/images.ts';
 import type { App, AppService } from './app.ts';
-import { compileService } from './compile-service.ts';
+import { hasStaticAddress, compileService } from './compile-service.ts';
 import {
   type ClusterExtension,
   clusterExtension,
@@ -46,6 +46,7 @@ export function compileApp(document: unknown): Compiled {
     ...unsupportedKeys(cluster),
     ...compiled.flatMap((each) => each.problems),
     ...unsupportedNames(cluster, Object.keys(definitions)),
+    ...(multiHostRules(cluster) ? staticNodeAddresses(services) : []),
     ...routeConflicts(services),
     ...buildConflicts(services),
   ];
@@ -114,6 +115,13 @@ function unsupportedNames(keys: ClusterExtension, names: readonly string[]): Pro
     const problem = multiHostRules(keys)?.nameProblem(name, names.slice(0, index));
     return problem ? [{ path: ['services', name], reason: `${problem}: rename the service` }] : [];
   });
+}
+
+function staticNodeAddresses(services: readonly AppService[]): Problem[] {
+  const reason = `cannot have a static address with swarm: remove it, or remove ${EXTENSION} from the service`;
+  return services
+    .filter((each) => each.role === 'backend' && hasStaticAddress(each))
+    .map(({ service }) => ({ path: ['services', service, 'networks'], reason }));
 }
 
 function routeConflicts(services: readonly AppService[]): Problem[] {

@@ -1,7 +1,8 @@
 /** Reads the log of a container. */
+import { framed } from './terminal-log.ts';
 import type { Readable } from 'node:stream';
 import type { LogOptions, StdoutLine, StdoutOptions } from '@rollcall/deploy';
-import { type Chunks, type Container, linesOf } from '@rollcall/docker';
+import { type Chunks, type Container, linesOf, statusOf } from '@rollcall/docker';
 import { engineError } from './engine-error.ts';
 import { stdoutLines } from './stdout-lines.ts';
 
@@ -18,10 +19,15 @@ export type LogSource = (query: LogQuery, follow: boolean, signal: AbortSignal |
 
 export function containerLog(container: Container): LogSource {
   return async function* (query, follow, signal) {
-    if (!follow) yield await container.logs({ ...query, follow });
+    if (!follow) yield asBytes(await container.logs({ ...query, follow }));
     else
       yield* (await container.logs({ ...query, follow, ...(signal && { abortSignal: signal }) })) as Readable;
   };
+}
+
+/** docker-modem parses a response that happens to be JSON, which the log of a terminal can be. */
+function asBytes(body: unknown): Buffer {
+  return Buffer.isBuffer(body) ? body : Buffer.from(`${JSON.stringify(body)}\n`);
 }
 
 export async function* logLines(
@@ -65,8 +71,9 @@ async function* chunks(
   { follow, signal }: Pick<LogOptions, 'follow' | 'signal'>,
 ): AsyncGenerator<Buffer> {
   try {
-    yield* source(query, follow, signal);
+    yield* framed(source(query, follow, signal));
   } catch (error) {
-    if (!signal?.aborted) throw engineError(host, "read a container's log", error);
+    // 501: the log driver keeps nothing, as with `none`.
+    if (!signal?.aborted && statusOf(error) !== 501) throw engineError(host, "read a container's log", error);
   }
 }

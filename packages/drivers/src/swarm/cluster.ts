@@ -1,13 +1,13 @@
 /** Creates, cleans up and removes what a cluster has in its Swarm besides nodes. */
 
-import { all, CLUSTER_LABEL, CliError, socketsVolume } from '@rollcall/deploy';
+import { all, CLUSTER_LABEL, CLUSTER_LABEL, CliError, socketsVolume } from '@rollcall/deploy';
 import { certificatesVolume } from '../docker/create-options.ts';
 import type { SwarmContext } from './context.ts';
 import { SETTINGS_KEY } from './engine/swarm-engine.ts';
 import { presentTasks, REVISION_LABEL } from './engine/tasks.ts';
 import { PERMANENT_KEYS } from './keys.ts';
 import { managerProblem } from './managers.ts';
-import { drainedLabel, isActive, memberLabel, RECREATE_ADVICE, type SwarmSettings } from './model.ts';
+import { drainedLabel, isActive, memberLabel, MANAGER_LABEL, RECREATE_ADVICE, type SwarmSettings } from './model.ts';
 import { stateVolume } from './services.ts';
 import { versionProblems } from './versions.ts';
 import { removeServices } from './wait.ts';
@@ -54,7 +54,7 @@ export async function configureSwarm(
       `x-rollcall.swarm.hosts.${key} is ignored, because the Swarm's hosts are ${names.join(', ')}.`,
     );
   await engine.store.write(SETTINGS_KEY, Buffer.from(JSON.stringify(settings)));
-  if (!network) await engine.api.createNetwork(engine.managerId, settings);
+  if (!network) await engine.createNetwork(name, { [CLUSTER_LABEL]: name, [MANAGER_LABEL]: engine.managerId });
 }
 
 /** Removes the images and secrets that no service needs. Swarm's own rollback needs those of the previous spec. */

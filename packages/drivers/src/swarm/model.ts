@@ -106,6 +106,14 @@ export function whyPinned(spec: Spec, imageVolumes: readonly string[]): string |
   // A host that is cut off keeps its task running while Swarm starts another.
   if (extras.updateOrder === 'stop-first') return 'its nodes must not overlap (stop-first)';
   if (networks.length > 0) return `it uses the network ${networks[0]}`;
+  const local = extras.networks?.find(({ definition }) => definition?.driver);
+  if (local) return `it uses the network ${local.network}`;
+  const [unsupported] = [
+    ...Object.keys(extras.hostConfig ?? {}).filter((field) => !field.startsWith('Dns')),
+    ...(extras.links ? ['links with an alias'] : []),
+    ...(extras.domainName ? ['domainname'] : []),
+  ];
+  if (unsupported) return `Swarm does not support ${unsupported}`;
   if (extras.privileged) return 'Swarm does not support privileged';
   if (extras.securityOptions?.length) return 'Swarm does not support security_opt';
   const option = Object.values(tmpfs)

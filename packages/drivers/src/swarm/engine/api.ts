@@ -4,7 +4,7 @@ import { type Docker, findCredentials, statusOf } from '@rollcall/docker';
 import { parseEndpoint } from '@rollcall/membership';
 import { callApi } from '../../docker/call-api.ts';
 import { engineError } from '../../docker/engine-error.ts';
-import { drainedLabel, MANAGER_LABEL, memberLabel, type SwarmHost, type SwarmSettings } from '../model.ts';
+import { drainedLabel, memberLabel, type SwarmHost } from '../model.ts';
 import type { Node, Service, ServiceSpec, Task } from './objects.ts';
 
 /** A cluster's part of a Swarm at one moment. */
@@ -91,23 +91,6 @@ export class SwarmApi {
 
   async taskLogs(id: string, query: object, abortSignal: AbortSignal): Promise<Readable> {
     return await callApi(this.#docker, 'GET', `/tasks/${id}/logs`, query, { isStream: true, abortSignal });
-  }
-
-  /** Containers can attach to the network, which those on the manager and one-off containers need. */
-  async createNetwork(managerId: string, { encrypted, mtu }: SwarmSettings): Promise<void> {
-    const body = {
-      Name: this.cluster,
-      Driver: 'overlay',
-      Attachable: true,
-      CheckDuplicate: true,
-      Labels: { [CLUSTER_LABEL]: this.cluster, [MANAGER_LABEL]: managerId },
-      // The driver subtracts its own headers from the MTU.
-      Options: {
-        ...(encrypted && { encrypted: '' }),
-        ...(mtu && { 'com.docker.network.driver.mtu': `${mtu}` }),
-      },
-    };
-    await this.call(`create the network ${this.cluster}`, 'POST /networks/create', { body });
   }
 
   /** @throws CliError also `NAME_TAKEN` */

@@ -7,6 +7,7 @@ import {
   type EngineContainer,
   type ExecResult,
   type LogOptions,
+  type NetworkDefinition,
   type Progress,
   poll,
   type StdoutLine,
@@ -121,6 +122,19 @@ export class SwarmEngine extends DockerEngine {
     return await this.containerDefaults(container, await this.referenceFor(this.api.cluster, container));
   }
 
+  /** A network spans all hosts, unless it has a driver of its own. */
+  override async createNetwork(name: string, labels: Readonly<Record<string, string>>, definition: NetworkDefinition = {}): Promise<void> {
+    if (definition.driver) return await super.createNetwork(name, labels, definition);
+    const { encrypted, mtu } = await this.settings();
+    const options = {
+      ...(encrypted && { encrypted: '' }),
+      // The driver subtracts its own headers from the MTU.
+      ...(mtu && { 'com.docker.network.driver.mtu': `${mtu}` }),
+      ...definition.options,
+    };
+    await super.createNetwork(name, labels, { ...definition, driver: 'overlay', options });
+  }
+
   /** Swarm releases a network a moment after its last container is removed, so this waits for that. */
   override async networkUsers(id: string): Promise<string[]> {
     let users: string[] = [];
@@ -129,7 +143,7 @@ export class SwarmEngine extends DockerEngine {
       return users.length === 0;
     });
     // The driver's own endpoint leaves with the last container.
-    return users.filter((name) => name !== `${this.api.cluster}-endpoint`);
+    return users.filter((name) => !name.endsWith('-endpoint'));
   }
 
   override async life(id: string): Promise<ContainerLife> {
@@ -214,7 +228,8 @@ export class SwarmEngine extends DockerEngine {
 
   async #startRemote(id: string, command: readonly string[]): Promise<RemoteCommand | undefined> {
     const task = this.#tasks.get(id);
-    const [address] = task?.NetworksAttachments?.[0]?.Addresses?.[0]?.split('/') ?? [];
+    const attachment = task?.NetworksAttachments?.find(({ Network }) => Network?.Spec.Name === this.api.cluster);
+    const [address] = attachment?.Addresses?.[0]?.split('/') ?? [];
     const key = await this.store.read(CONTROL_KEY);
     if (!task || stateOf(task) !== 'running' || !address || !key) return undefined;
     // Any node on the manager can relay, and there is always a balancer. The newest one is not being replaced.

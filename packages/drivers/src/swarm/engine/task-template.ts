@@ -1,6 +1,7 @@
 /** Translates the options of a container into those of a Swarm service, so that a node is the same in both. */
 import { randomBytes } from 'node:crypto';
 import {
+  containerEndpoints,
   type DesiredContainer,
   type Environment,
   type ImageConfig,
@@ -36,7 +37,9 @@ export function nodeTemplate(inputs: NodeTemplateInputs): TaskTemplate {
   const { node: prefix, spec, imageId } = container;
   const { extras = {} } = spec;
   const { HostConfig: host } = options;
-  const variables = [...options.Env, ...Object.entries(env).map(([name, value]) => `${name}=${value}`)];
+  const variables = [
+// A task is named after its host name.
+...options.Env.filter((each) => each !== `ROLLCALL_NODE=${prefix}`), ...Object.entries(env).map(([name, value]) => `${name}=${value}`)];
   const tmpfs = { ...host.Tmpfs, ...(spec.shmSize && { '/dev/shm': `size=${spec.shmSize},mode=1777` }) };
   const ownAliases = options.NetworkingConfig?.EndpointsConfig[cluster]?.Aliases ?? [];
   return {
@@ -59,7 +62,8 @@ export function nodeTemplate(inputs: NodeTemplateInputs): TaskTemplate {
       Mounts: [...[...host.Binds, ...volumes].map(volumeMount), ...Object.entries(tmpfs).map(tmpfsMount)],
       Secrets: secrets,
       Hosts: Object.entries(spec.hosts ?? {}).flatMap(([name, all]) => all.map((each) => `${each} ${name}`)),
-      DNSConfig: extras.dnsServers && { Nameservers: extras.dnsServers },
+      DNSConfig: (extras.dnsServers || extras.hostConfig) && { Nameservers: extras.dnsServers, Search: extras.hostConfig?.['DnsSearch'], Options: extras.hostConfig?.['DnsOptions'] },
+      OpenStdin: options.OpenStdin,
       Sysctls: host.Sysctls,
       CapabilityAdd: host.CapAdd,
       CapabilityDrop: host.CapDrop,
@@ -73,7 +77,7 @@ export function nodeTemplate(inputs: NodeTemplateInputs): TaskTemplate {
       Reservations: { MemoryBytes: extras.memoryReservation },
     },
     // The prefix is not an alias, because it is also the name by which others call the service through the balancers.
-    Networks: [{ Target: cluster, Aliases: [...ownAliases.filter((each) => each !== prefix), ...aliases] }],
+    Networks: [{ Target: cluster, Aliases: [...ownAliases.filter((each) => each !== prefix), ...aliases] }, ...containerEndpoints(container, cluster).slice(1).filter(() => extras.networks).map((each) => ({ Target: each.network, Aliases: each.aliases, DriverOpts: each.options }))],
     LogDriver: { Name: host.LogConfig.Type, Options: host.LogConfig.Config },
     RestartPolicy: RESTART_POLICY,
   };
