@@ -3,14 +3,11 @@
  * replaces a whole mapping, which would drop a service's guards, and later versions append lists, which would run two
  * `before-deploy` commands as one.
  */
-import { dirname, resolve } from 'node:path';
 import { type ComposeFile, readComposeFile } from '../find-files.ts';
 import { EXTENSION, extensionOf } from './extension.ts';
+import { serviceLayers } from './layers.ts';
 import { isMapping, type Mapping, mappingAt } from './values.ts';
 import { OVERRIDE, parseWritten } from './yaml.ts';
-
-/** Compose rejects a cycle of `extends`, but this must end before it does. */
-const EXTENDS_MAX = 20;
 
 /** Mappings as they are written, before interpolation. */
 export interface Extensions {
@@ -18,9 +15,18 @@ export interface Extensions {
   readonly services: Readonly<Record<string, Mapping>>;
 }
 
-/** Returns the merged mappings, but only those that come from more than one place. */
-export async function mergedExtensions(files: readonly ComposeFile[]): Promise<Extensions> {
-  const documents = files.map(({ path, text }) => ({ path, content: mappingAt(parseWritten(text)) }));
+/**
+ * Returns the merged mappings, but only those that come from more than one place.
+ *
+ * @param fill fills in the variables in an `extends`
+ */
+export async function mergedExtensions(
+  files: readonly ComposeFile[],
+  fill = async (text: string) => text,
+): Promise<Extensions> {
+  const parse = ({ path, text }: ComposeFile) => ({ path, content: mappingAt(parseWritten(text)) });
+  const read = async (path: string) => parse(await readComposeFile(path));
+  const documents = files.map(parse);
   const top = mergeLayers(documents.map(({ content }) => extensionOf(content)));
   const services: Record<string, Mapping> = {};
   for (const name of new Set(
@@ -29,7 +35,8 @@ export async function mergedExtensions(files: readonly ComposeFile[]): Promise<E
     let layers: unknown[] = [];
     for (const { path, content } of documents) {
       const isOverride = OVERRIDE in mappingAt(mappingAt(content['services'])[name]);
-      layers = [...(isOverride ? [] : layers), ...(await serviceLayers(name, content, path, EXTENDS_MAX))];
+      const own = await serviceLayers(name, { path, content }, read, fill);
+      layers = [...(isOverride ? [] : layers), ...own.map(({ definition }) => extensionOf(definition))];
     }
     const merged = mergeLayers(layers);
     if (merged) services[name] = merged;
@@ -49,28 +56,6 @@ export function withExtensions(document: unknown, { top, services }: Extensions)
     replaced(service, Object.hasOwn(services, name) ? services[name] : undefined),
   ]);
   return { ...mappingAt(replaced(document, top)), services: Object.fromEntries(all) };
-}
-
-/** The `x-rollcall` of the services that one extends, followed by its own. */
-async function serviceLayers(
-  name: string,
-  content: Mapping,
-  path: string,
-  depth: number,
-): Promise<unknown[]> {
-  const service = mappingAt(mappingAt(content['services'])[name]);
-  const { extends: base } = service;
-  const { service: parent, file } =
-    typeof base === 'string' ? { service: base, file: undefined } : mappingAt(base);
-  if (typeof parent !== 'string' || depth === 0) return [extensionOf(service)];
-  const other = typeof file === 'string' ? await readComposeFile(resolve(dirname(path), file)) : undefined;
-  const inherited = await serviceLayers(
-    parent,
-    other ? mappingAt(parseWritten(other.text)) : content,
-    other?.path ?? path,
-    depth - 1,
-  );
-  return [...inherited, extensionOf(service)];
 }
 
 function mergeLayers(layers: readonly unknown[]): Mapping | undefined {

@@ -53,7 +53,9 @@ export class Project {
   ): Promise<{ document: unknown; warnings: string[] }> {
     const [{ yaml, warnings }, merged] = await Promise.all([
       this.compose.config(options, name),
-      mergedExtensions(this.files),
+      mergedExtensions(this.files, async (text) =>
+        text.includes('$') ? (await this.interpolate({ text })).text : text,
+      ),
     ]);
     this.reject(this.#unsetVariables(warnings));
     const isInterpolated = !options.includes('--no-interpolate');

@@ -3,17 +3,37 @@ import * as v from 'valibot';
 import { EXTENSION } from '../file/extension.ts';
 import { mappingAt } from '../file/values.ts';
 import type { Draft } from './draft.ts';
-import { onLoopback, portEntry } from './port-mapping.ts';
+import { DATA_PORT, DEBUG_PORT, TLS_PORT } from './known.ts';
+import { isPublic, onLoopback, type PortMapping, portEntry, readPort } from './port-mapping.ts';
+import { isProxy } from './service-kind.ts';
+import { mainMapping } from './service-port.ts';
+import type { Service } from './services.ts';
 import type { Variables } from './variables.ts';
 
+/** Whether a port of the plain container that clients reach directly is meant for them. */
+export function staysPublic(port: PortMapping, service: Service): boolean {
+  const { target, published } = port;
+  if (!isPublic(port) || DATA_PORT.test(target) || DEBUG_PORT.test(target)) return false;
+  // A proxy's further ports include its dashboard or admin API.
+  const isDashboard = /traefik/.test(service.baseImage) && target === '8080' && published !== '80';
+  const isWeb = TLS_PORT.test(target) || published === '443' || target === mainMapping(service)?.target;
+  return !isProxy(service) || (isWeb && !isDashboard);
+}
+
 /** Moves a service's published ports to the loopback address. */
-export function closePorts(draft: Draft, service: string, variables: Variables): void {
+export function closePorts(
+  draft: Draft,
+  service: string,
+  variables: Variables,
+  isKept: (port: PortMapping) => boolean,
+): void {
   const path = ['services', service, 'ports'];
   const entries = draft.get(path);
   if (!Array.isArray(entries)) return;
   for (const [index, entry] of entries.entries()) {
     const parsed = v.safeParse(portEntry, entry);
-    const closed = parsed.success ? onLoopback(parsed.output, variables) : undefined;
+    if (!parsed.success || isKept(readPort(parsed.output, variables))) continue;
+    const closed = onLoopback(parsed.output, variables);
     if (closed === undefined) continue;
     const { target } = mappingAt(entry);
     const [keys, change] =

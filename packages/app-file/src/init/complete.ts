@@ -1,122 +1,138 @@
-/** Adds Rollcall's keys to the text of a Compose file. */
+/** Adds Rollcall's keys to the texts of a project's files. It is idempotent. */
 import { CliError, DUAL_STACK } from '@rollcall/deploy';
-import { EXTENSION } from '../file/extension.ts';
-import type { NodeChoice } from './choose-nodes.ts';
-import { closePorts, closeTcpRoutes } from './close-ports.ts';
-import { Draft } from './draft.ts';
+import { EXTENSION, runsAsNodes } from '../file/extension.ts';
+import { type Mapping, mappingAt } from '../file/values.ts';
+import type { Choices, NodeChoice } from './choose-nodes.ts';
+import { closePorts, closeTcpRoutes, staysPublic } from './close-ports.ts';
+import type { Draft } from './draft.ts';
+import { hasHttpRoute } from './main-service.ts';
+import { isDiscovered } from './service-kind.ts';
+import { isTcp, mainMapping } from './service-port.ts';
+import type { Service } from './services.ts';
 import type { Variables } from './variables.ts';
 import { scalarText } from './yaml-text.ts';
 
-export interface Additions {
+export interface Additions extends Choices {
   /** The project name, for a file that has none. */
   readonly name: string | undefined;
   readonly host: string | undefined;
   readonly https: boolean | undefined;
-  /** The main service first. */
-  readonly nodes: readonly NodeChoice[];
-  /** The names of all services. */
-  readonly services: readonly string[];
-  /** Those that are not nodes. */
-  readonly plain: readonly string[];
-  /** Whether the app is being prepared for a server, where only its route may be public. */
+  readonly services: readonly Service[];
+  /** Whether the app is being prepared for a server, where only its main service may be public. */
   readonly isForServer: boolean;
   readonly variables: Variables;
 }
 
-export interface Completion {
-  readonly text: string;
-  /** One line for each change. */
-  readonly changes: readonly string[];
-  /** The changes that are left to the user. */
-  readonly warnings: readonly string[];
-}
+/** The files that may be edited, by path. */
+type Drafts = ReadonlyMap<string, Draft>;
+
+const LOCAL_HTTP = 8080;
+const LOOPBACK = '127.0.0.1';
 
 /**
- * Returns the completed text. It is idempotent.
- *
+ * @param top the main file
  * @throws CliError `FILE_UNFIT` if the edits would change more than the intended keys
  */
-export function complete(text: string, additions: Additions): Completion {
-  const { name, host, https, nodes, services, plain, isForServer, variables } = additions;
-  const draft = new Draft(text);
-  if (name !== undefined) draft.prepend('name', scalarText(name));
-  if (host !== undefined) addHost(draft, host, additions);
-  if (https !== undefined) draft.set([EXTENSION, 'https'], String(https));
-  const changed: string[] = [];
-  for (const node of nodes) if (addNode(draft, node)) changed.push(node.name);
-  if (isForServer) for (const service of plain) closePorts(draft, service, variables);
-  for (const service of services) {
-    const isNode = draft.get(['services', service, EXTENSION]) !== undefined;
-    keepContainerName(draft, service, isNode);
-    // Nodes are numbered, and several run during a deploy.
-    const keys = isNode ? ['ports', 'hostname', 'container_name'] : ['container_name'];
-    for (const key of keys) draft.disable(['services', service, key]);
-  }
-  const heir = services.find((service) => changed.some((node) => node === extendedService(draft, service)));
-  if (heir !== undefined) throw rejection(`${heir} would inherit ${EXTENSION} through \`extends\``, draft);
-  return verified(draft);
-}
-
-/**
- * Closes the ports in a file that Compose merges with the first one.
- *
- * @throws CliError `FILE_UNFIT` as `complete`
- */
-export function completeOverride(text: string, { plain, isForServer, variables }: Additions): Completion {
-  const draft = new Draft(text);
-  if (isForServer) for (const service of plain) closePorts(draft, service, variables);
-  return verified(draft);
-}
-
-function addHost(draft: Draft, host: string, { nodes, services, isForServer }: Additions): void {
-  const lacks = (key: string) => draft.get([EXTENSION, key]) === undefined;
+export function complete(top: Draft, drafts: Drafts, additions: Additions): void {
+  const { name, host, https, nodes, services, main, front, isForServer, variables } = additions;
+  const lacks = (key: string) => top.get([EXTENSION, key]) === undefined;
   const wasLocal = ['host', 'bind', 'swarm'].every(lacks);
-  draft.set([EXTENSION, 'host'], scalarText(host));
-  if (lacks('protect')) draft.set([EXTENSION, 'protect'], 'true');
-  if (!isForServer) return;
-  if (lacks('bind')) draft.set([EXTENSION, 'bind'], DUAL_STACK);
-  if (wasLocal)
-    for (const service of services) if (service !== nodes[0]?.name) closeTcpRoutes(draft, service);
+  if (name !== undefined) top.prepend('name', scalarText(name));
+  if (host !== undefined) top.set([EXTENSION, 'host'], scalarText(host));
+  if (host !== undefined && lacks('protect')) top.set([EXTENSION, 'protect'], 'true');
+  placeBalancer(top, additions, wasLocal);
+  if (https !== undefined) top.set([EXTENSION, 'https'], String(https));
+  for (const node of nodes) addNode(drafts, node);
+  const all = [...drafts.values()];
+  for (const draft of all) draft.settle();
+  for (const service of services.toSorted((one, other) => one.layers.length - other.layers.length)) {
+    const node = nodes.find((each) => each.service === service);
+    stopInheritance(drafts, service, node);
+  }
+  for (const service of isForServer ? services : []) {
+    const isNode = service.isNode || nodes.some((each) => each.service === service);
+    for (const { path, name } of service.layers) {
+      const draft = drafts.get(path);
+      if (!draft || service === main) continue;
+      if (!isNode)
+        closePorts(draft, name, variables, (port) => service === front && staysPublic(port, service));
+      else if (wasLocal && name === service.name) closeTcpRoutes(draft, name);
+    }
+  }
+  // Commands recognize an app file by this key.
+  const hasKey = [[], ...services.map((each) => ['services', each.name])].some(
+    (path) => top.get([...path, EXTENSION]) !== undefined,
+  );
+  if (!hasKey && !services.some(({ isNode }) => isNode)) top.set([EXTENSION], '{}');
+  for (const draft of all) draft.settle();
+  if (all.every((draft) => draft.isAsIntended())) return;
+  throw new CliError(
+    'FILE_UNFIT',
+    'the Compose file was not changed, because its layout would make other keys change too',
+    {
+      advice: [
+        'Make these changes manually:',
+        ...all.flatMap(({ changes }) => changes.map((change) => `  ${change}`)),
+      ],
+    },
+  );
 }
 
-function verified(draft: Draft): Completion {
-  if (!draft.isAsIntended())
-    throw rejection('its anchors or its layout would make other keys change too', draft);
-  return draft;
+/** Keeps the balancer off the ports that the app's own containers, or a proxy outside the app, listen on. */
+function placeBalancer(
+  top: Draft,
+  { services, nodes, main, host, https, isForServer }: Additions,
+  wasLocal: boolean,
+): void {
+  const key = (name: string) => top.get([EXTENSION, name]);
+  const plain = services.filter((each) => !each.isNode && !nodes.some(({ service }) => service === each));
+  const taken = [
+    ...plain.filter(({ isEnabled }) => isEnabled).flatMap(({ mappings }) => mappings.filter(isTcp)),
+    ...nodes.flatMap(({ service, route }) => (route?.startsWith('tcp:') && mainMapping(service)) || []),
+  ].map(({ published }) => Number(published));
+  const getsRoute = nodes.some(({ route }) => route);
+  const isRouted =
+    getsRoute || services.some((each) => hasHttpRoute(each) || (!wasLocal && each['x-rollcall']?.route));
+  if (!isRouted && plain.some((each) => each['network_mode'] === 'host' || isDiscovered(each)))
+    taken.push(80);
+  const usual = key('host') || key('swarm') || (https ?? key('https')) ? 80 : LOCAL_HTTP;
+  if (key('http') === undefined && taken.includes(usual) && !https) {
+    let port = Number(main && mainMapping(main)?.published) || LOCAL_HTTP;
+    while (taken.includes(port)) port += 1;
+    top.set([EXTENSION, 'http'], String(port), `another service uses ${usual}`);
+  }
+  if (host !== undefined && isForServer && key('bind') === undefined)
+    top.set([EXTENSION, 'bind'], isRouted || key('http') === undefined ? DUAL_STACK : LOOPBACK);
+  if (!isRouted || usual !== 80 || !(getsRoute || host)) return;
+  if (key('http') !== undefined && key('http') !== 80)
+    top.warnings.push(
+      `Routes are served on port ${key('http')}. To use port 80, free it and remove ${EXTENSION}.http.`,
+    );
+  if (key('bind') === LOOPBACK)
+    top.warnings.push(`Routes are not public until you set ${EXTENSION}.bind to ${DUAL_STACK}.`);
 }
 
-/** @returns whether the service has changed */
-function addNode(draft: Draft, { name, route, port }: NodeChoice): boolean {
-  const path = ['services', name, EXTENSION];
-  const before = draft.changes.length;
-  if (route !== undefined) draft.set([...path, 'route'], scalarText(route));
-  if (port !== undefined) draft.set([...path, 'port'], /^\d+$/.test(port) ? port : scalarText(port));
-  if (draft.get(path) === undefined) draft.set(path, '{}');
-  return draft.changes.length > before;
+function addNode(drafts: Drafts, { service, route, port }: NodeChoice): void {
+  const path = ['services', service.name, EXTENSION];
+  const draft = drafts.get(service.home);
+  if (route !== undefined) draft?.set([...path, 'route'], scalarText(route));
+  if (port !== undefined) draft?.set([...path, 'port'], /^\d+$/.test(port) ? port : scalarText(port));
+  if (!service.isNode && draft?.get(path) === undefined) draft?.set(path, '{}');
 }
 
-/** Other services may call a container by its `container_name`, also in code or in an `env_file`. */
-function keepContainerName(draft: Draft, service: string, isNode: boolean): void {
-  const path = ['services', service];
-  const name = draft.get([...path, 'container_name']);
-  if (typeof name !== 'string' || name === service) return;
-  const hasOwnNetworks = ['networks', 'network_mode', 'extends'].some((key) => draft.get([...path, key]));
-  if (isNode || hasOwnNetworks) {
-    draft.warnings.push(`The host name ${name} will no longer resolve. Other services must use ${service}.`);
-  } else draft.set([...path, 'networks', 'default', 'aliases'], `[${scalarText(name)}]`);
-}
-
-/** The service of the same file that a service extends. */
-function extendedService(draft: Draft, service: string): unknown {
-  const path = ['services', service, 'extends'];
-  return draft.get([...path, 'file']) ? undefined : (draft.get([...path, 'service']) ?? draft.get(path));
-}
-
-function rejection(reason: string, { changes }: Draft): CliError {
-  return new CliError('FILE_UNFIT', `the Compose file was not changed, because ${reason}`, {
-    advice: [
-      'Make these changes manually. Keep them out of what other services inherit:',
-      ...changes.map((change) => `  ${change}`),
-    ],
-  });
+/** Overrides what a service would newly inherit through `extends`. */
+function stopInheritance(drafts: Drafts, service: Service, node: NodeChoice | undefined): void {
+  const layers = service.layers.map(
+    ({ path, name, definition }) =>
+      drafts.get(path)?.get(['services', name, EXTENSION]) ?? definition[EXTENSION],
+  );
+  if (!layers.some(Boolean)) return;
+  const merged: Mapping = Object.assign({}, ...layers.map(mappingAt));
+  const set = (key: string, value: string) =>
+    drafts.get(service.home)?.set(['services', service.name, EXTENSION, key], value);
+  const isNode = service.isNode || node !== undefined;
+  if (runsAsNodes({ [EXTENSION]: merged }) !== isNode) set('plain', String(!isNode));
+  const route = node?.route ?? (service.isNode ? service['x-rollcall']?.route : undefined) ?? '';
+  if (isNode && typeof merged['route'] === 'string' && merged['route'] !== route)
+    set('route', scalarText(route));
 }

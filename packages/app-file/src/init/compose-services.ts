@@ -1,4 +1,4 @@
-/** Reads services from the text of one Compose file. Variables are not filled in, so that `init` can keep them. */
+/** The keys of a service that `init` reads. */
 import * as v from 'valibot';
 import { portEntry } from './port-mapping.ts';
 
@@ -28,22 +28,18 @@ const service = v.looseObject({
   ),
   ports: lenient(v.array(portEntry)),
   expose: lenient(v.array(portEntry)),
-  depends_on: lenient(
-    v.union([
-      v.pipe(
-        v.array(v.string()),
-        v.transform((names) => Object.fromEntries(names.map((name) => [name, { condition: undefined }]))),
-      ),
-      v.record(v.string(), v.object({ condition: v.optional(v.string()) })),
-    ]),
-  ),
+  depends_on: lenient(v.record(v.string(), v.object({ condition: v.optional(v.string()) }))),
   profiles: lenient(v.array(v.string())),
   'x-rollcall': lenient(v.looseObject({ route: lenient(v.string()) })),
 });
 export type ComposeService = v.InferOutput<typeof service>;
 
+export function parseService(definition: object): ComposeService {
+  return v.parse(service, definition);
+}
+
 const composeFile = v.looseObject({ services: v.record(v.string(), v.nullable(service, {})) });
-export type ComposeContent = v.InferOutput<typeof composeFile>;
+type ComposeContent = v.InferOutput<typeof composeFile>;
 
 /** @returns undefined if the data has no map of services */
 export function parseComposeContent(data: unknown): ComposeContent | undefined {

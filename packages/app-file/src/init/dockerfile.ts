@@ -5,6 +5,8 @@ export interface DockerfileFacts {
   readonly baseImage: string;
   /** The TCP ports of the stage's EXPOSE instructions, in order. Those of the base image are unknown. */
   readonly ports: readonly number[];
+  /** The words of the stage's CMD; empty if it has none. */
+  readonly command: string;
   /** The paths that any stage copies from the build context. */
   readonly sources: readonly string[];
 }
@@ -13,6 +15,7 @@ interface Stage {
   readonly name: string | undefined;
   readonly baseImage: string;
   readonly ports: number[];
+  command: string;
   readonly variables: Map<string, string>;
 }
 
@@ -37,17 +40,20 @@ export function parseDockerfile(text: string, target?: string): DockerfileFacts 
         name: name?.toLowerCase(),
         baseImage: parent?.baseImage ?? image,
         ports: [...(parent?.ports ?? [])],
+        command: parent?.command ?? '',
         variables: new Map(parent?.variables),
       });
     } else if (instruction === 'EXPOSE') stage?.ports.push(...words.flatMap(tcpPort));
+    else if (instruction === 'CMD' && stage)
+      stage.command = expand(all.join(' '), variables).replace(/^\[|,\s*|\]$/g, ' ');
     else if (instruction === 'ARG' || instruction === 'ENV') {
       for (const [name, value] of assignments(instruction, words, globals)) variables.set(name, value);
     } else if (/^(COPY|ADD)$/.test(instruction) && !all.some((word) => word.startsWith('--from'))) {
       sources.push(...words.slice(0, -1).map((word) => word.replace(/^\[|,$/g, '')));
     }
   }
-  const { baseImage = '', ports = [] } = stageNamed(target) ?? stages.at(-1) ?? {};
-  return { baseImage, ports: [...new Set(ports)], sources };
+  const { baseImage = '', ports = [], command = '' } = stageNamed(target) ?? stages.at(-1) ?? {};
+  return { baseImage, ports: [...new Set(ports)], command, sources };
 }
 
 /** Returns the words of each instruction, without comments, line continuations and here-documents. */

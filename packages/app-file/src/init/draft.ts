@@ -1,18 +1,19 @@
 import { isDeepStrictEqual } from 'node:util';
-import { commentOut, hasOwnList, type Path, prependValue, readData, setValue } from './yaml-text.ts';
+import { EXTENSION } from '../file/extension.ts';
+import { isMapping, mappingAt } from '../file/values.ts';
+import { hasOwnList, type Path, prependValue, readData, setValue } from './yaml-text.ts';
 
 type Data = Readonly<Record<string, unknown>>;
 
 /**
  * The text of a YAML file under edit. Each edit is also applied to the file's resolved data, where it cannot spread
- * through an anchor or hide an inherited key, so that the two can be compared.
+ * through an anchor or hide an inherited key, and where the two differ, the intended value is written out.
  */
 export class Draft {
   text: string;
   readonly changes: string[] = [];
   readonly warnings: string[] = [];
   #intended: unknown;
-  readonly #disabled: Path[] = [];
 
   constructor(text: string) {
     this.text = text;
@@ -28,9 +29,10 @@ export class Draft {
     this.#edit([key], value, prependValue(this.text, key, value));
   }
 
-  set(path: Path, value: string): void {
+  /** @param reason is shown with the change */
+  set(path: Path, value: string, reason?: string): void {
     if (isDeepStrictEqual(this.get(path), readData(value))) return;
-    this.#edit(path, value, setValue(this.text, path, value));
+    this.#edit(path, value, setValue(this.text, path, value), reason);
   }
 
   /**
@@ -48,38 +50,52 @@ export class Draft {
     this.#accept(setValue(this.text, edited, JSON.stringify(this.get(edited))));
   }
 
-  /** Comments a key out, if it has an effect. */
-  disable(path: Path): void {
-    const written = () => valueAt(readData(this.text), path);
-    const hasEffect = () => [written() ?? []].flat().length > 0;
-    this.#disabled.push(path);
-    if (!hasEffect()) return;
-    if (this.#accept(commentOut(this.text, path))) this.changes.push(`${path.join('.')} is commented out`);
-    if (!hasEffect()) return;
-    if (Array.isArray(written()) && this.#accept(setValue(this.text, path, '[]'))) {
-      this.changes.push(`${path.join('.')}: []`);
-    } else this.warnings.push(`Remove ${path.join('.')}, which Rollcall does not support.`);
-  }
-
   /** Whether the text has all intended changes, and no others. */
   isAsIntended(): boolean {
-    const comparable = (data: unknown) =>
-      this.#disabled.reduce((rest, path) => withValue(rest, path, undefined), data);
-    return isDeepStrictEqual(comparable(readData(this.text)), comparable(this.#intended));
+    return this.#deviation() === undefined;
   }
 
-  #edit(path: Path, value: string, edited: string): void {
+  #edit(path: Path, value: string, edited: string, reason?: string): void {
     this.#intended = withValue(this.#intended, path, readData(value));
-    this.changes.push(`${path.join('.')}: ${value}`);
+    this.changes.push(`${path.join('.')}: ${value}${reason ? ` (${reason})` : ''}`);
     this.#accept(edited);
   }
 
-  /** Skips an edit that breaks the file, such as by removing an anchor in use. @returns whether the text changed */
-  #accept(text: string): boolean {
-    if (text === this.text || !isValid(text)) return false;
-    this.text = text;
-    return true;
+  /** Skips an edit that breaks the file, such as by removing an anchor in use. */
+  #accept(text: string): void {
+    if (isValid(text)) this.text = text;
   }
+
+  /** Restores the values that the edits have changed through an anchor, or hidden from a merge key. */
+  settle(): void {
+    const tried = new Set<string>();
+    for (let path = this.#deviation(); path && !tried.has(path.join()); path = this.#deviation()) {
+      tried.add(path.join());
+      const value = this.get(path);
+      if (value !== undefined) this.#accept(setValue(this.text, path, JSON.stringify(value)));
+      else if (path.at(-1) === EXTENSION) this.set([...path, 'plain'], 'true');
+      else this.#accept(setValue(this.text, path.slice(0, -1), JSON.stringify(this.get(path.slice(0, -1)))));
+    }
+  }
+
+  #deviation(): Path | undefined {
+    // Other `x-` keys at the top are only templates for anchors.
+    const relevant = (data: unknown) =>
+      Object.fromEntries(
+        Object.entries(mappingAt(data)).filter(([key]) => key === EXTENSION || !key.startsWith('x-')),
+      );
+    return difference(relevant(readData(this.text)), relevant(this.#intended));
+  }
+}
+
+/** The path of the first value that differs. */
+function difference(one: unknown, other: unknown): Path | undefined {
+  if (!isMapping(one) || !isMapping(other)) return isDeepStrictEqual(one, other) ? undefined : [];
+  for (const key of Object.keys({ ...one, ...other })) {
+    const rest = difference(one[key], other[key]);
+    if (rest) return [key, ...rest];
+  }
+  return undefined;
 }
 
 function valueAt(data: unknown, path: Path): unknown {

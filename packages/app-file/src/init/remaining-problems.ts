@@ -1,7 +1,9 @@
 import { CliError, serverName, type Text } from '@rollcall/deploy';
 import { compileApp } from '../file/compile.ts';
+import { runsAsNodes } from '../file/extension.ts';
 import type { Problem } from '../file/problems.ts';
 import { Project, type ProjectSession } from '../file/project.ts';
+import type { Selection } from '../find-files.ts';
 import { localMountProblems } from '../read-app.ts';
 import { parseComposeContent } from './compose-services.ts';
 import { isPublic, readPort } from './port-mapping.ts';
@@ -9,31 +11,31 @@ import { isPublic, readPort } from './port-mapping.ts';
 /**
  * Returns a line for each reason why `rollcall deploy` would reject the app file. It needs Compose, but no engine.
  *
- * @param isForServer also reports the ports that are still public, such as those from `include` or `extends`
+ * @param isPrivate selects the services whose public ports are reported, such as those from a file outside the project
  */
 export async function remainingProblems(
-  files: readonly string[],
-  isForServer: boolean,
+  selection: Selection,
+  isPrivate: (service: string) => boolean,
   session: ProjectSession,
 ): Promise<readonly Text[]> {
   try {
-    const project = await Project.find({ file: files }, session);
+    const project = await Project.find(selection, session);
     if (!project) return [];
     const { document } = await project.read();
     const { app, problems } = compileApp(document);
     const isRemote = serverName(app?.cluster.host) !== undefined;
     const rejected = app && isRemote ? await localMountProblems(app, project) : problems;
-    return project.describe([...(isForServer ? publicPorts(document) : []), ...rejected]);
+    return project.describe([...publicPorts(document, isPrivate), ...rejected]);
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
     return [error.message, ...error.adviceText];
   }
 }
 
-function publicPorts(document: unknown): Problem[] {
+function publicPorts(document: unknown, isPrivate: (service: string) => boolean): Problem[] {
   return Object.entries(parseComposeContent(document)?.services ?? {}).flatMap(([name, service]) => {
     const open = (service.ports ?? []).map((entry) => readPort(entry, {})).filter(isPublic);
-    if (open.length === 0 || service['x-rollcall']) return [];
+    if (open.length === 0 || runsAsNodes(service) || !isPrivate(name)) return [];
     const targets = open.map(({ target }) => target).join(', ');
     const reason = `makes ${targets} public on the server: add the address 127.0.0.1 in the file that defines it`;
     return [{ path: ['services', name, 'ports'], reason }];

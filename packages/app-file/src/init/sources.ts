@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { CliError, DEFAULT_SERVICE } from '@rollcall/deploy';
-import { findComposeFiles } from '../find-files.ts';
+import { findComposeFiles, type Selection } from '../find-files.ts';
 import { readData } from './yaml-text.ts';
 
 export interface Source {
@@ -18,14 +18,19 @@ export interface Source {
 /** @returns the main file, then those that Compose merges with it */
 export async function findSources(
   directory: string,
-  given: readonly string[],
-): Promise<[Source, ...Source[]]> {
-  const [found, ...overrides] = (await findComposeFiles({ file: given }, directory)).files;
+  selection: Selection,
+): Promise<{ sources: [Source, ...Source[]]; envFiles: readonly string[] }> {
+  const { files, envFiles } = await findComposeFiles(selection, directory);
+  const [found, ...overrides] = files;
   const hasDockerfile = existsSync(join(directory, 'Dockerfile'));
   // A Compose file in a parent directory may belong to another project.
-  const isElsewhere = found && given.length === 0 && relative(directory, found.path).startsWith('..');
+  const isElsewhere =
+    found && selection.file.length === 0 && relative(directory, found.path).startsWith('..');
   if (found && !(isElsewhere && hasDockerfile))
-    return await Promise.all([readSource(found.path), ...overrides.map(({ path }) => readSource(path))]);
+    return {
+      sources: await Promise.all([readSource(found.path), ...overrides.map(({ path }) => readSource(path))]),
+      envFiles,
+    };
   if (!hasDockerfile) {
     throw new CliError('FILE_UNFIT', `${directory} has neither a Dockerfile nor a Compose file`, {
       advice: 'Write a Dockerfile for your app first, for example with `docker init`.',
@@ -33,12 +38,15 @@ export async function findSources(
   }
   const envFile = existsSync(join(directory, '.env')) ? '    env_file: .env\n' : '';
   const text = `services:\n  ${DEFAULT_SERVICE}:\n    build: .\n${envFile}`;
-  return [{ path: join(directory, 'compose.yaml'), text, isNew: true, encode: (text) => Buffer.from(text) }];
+  const path = join(directory, 'compose.yaml');
+  return { sources: [{ path, text, isNew: true, encode: (text) => Buffer.from(text) }], envFiles };
 }
 
 /** Compose reads UTF-8, and UTF-16 with a byte order mark. */
-async function readSource(path: string): Promise<Source> {
-  const bytes = await readFile(path);
+export async function readSource(path: string): Promise<Source> {
+  const bytes = await readFile(path).catch((cause: NodeJS.ErrnoException) => {
+    throw new CliError('FILE_UNFIT', `${path} cannot be read (${cause.code})`, { cause });
+  });
   const isBigEndian = bytes[0] === 0xfe;
   const encoding = isBigEndian || bytes[0] === 0xff ? 'utf16le' : 'utf8';
   const inByteOrder = (each: Buffer) => (isBigEndian ? each.swap16() : each);

@@ -1,8 +1,7 @@
-/** Compose's variables, as far as `init` needs them to understand `ports`. It also works without Compose. */
+/** Compose's variables, as far as `init` needs them. It also works without Compose. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { decodeText } from '@rollcall/templating/files';
-import { parseEnvFile } from '../settings/env-syntax.ts';
 
 export type Variables = Readonly<Record<string, string | undefined>>;
 
@@ -26,14 +25,21 @@ export function interpolate(text: string, variables: Variables, depth = MAX_DEPT
   return next === text || depth === 0 ? next : interpolate(next, variables, depth - 1);
 }
 
-/** Returns the variables of the shell and of the project's `.env`. Compose reports an invalid file afterwards. */
-export async function readVariables(directory: string): Promise<Variables> {
-  const path = join(directory, '.env');
-  try {
-    const text = decodeText(await readFile(path), path);
-    // Unlike Docker, Compose allows a comment after an unquoted value.
-    return { ...parseEnvFile(text.replace(/^([^"'\n]*?) #.*/gm, '$1'), path).variables, ...process.env };
-  } catch {
-    return process.env;
-  }
+/** Returns the variables of the shell and of the env files, by default the project's `.env`. */
+export async function readVariables(directory: string, envFiles: readonly string[]): Promise<Variables> {
+  const files = await Promise.all(
+    (envFiles.length > 0 ? envFiles : [join(directory, '.env')]).map(readEnvFile),
+  );
+  return Object.assign({}, ...files, process.env, { PWD: directory });
+}
+
+/** Each line is parsed by itself, so that one with a syntax that only Compose reads does not hide the others. */
+async function readEnvFile(path: string): Promise<Variables> {
+  const text = await readFile(path)
+    .then((bytes) => decodeText(bytes, path))
+    .catch(() => '');
+  const lines = text.matchAll(/^[ \t]*(?:export[ \t]+)?(\w+)[ \t]*[=:][ \t]*(?:(["'])(.*?)\2|(.*))/gm);
+  return Object.fromEntries(
+    [...lines].map(([, name, , quoted, bare = '']) => [name, quoted ?? bare.replace(/\s#.*/, '').trim()]),
+  );
 }

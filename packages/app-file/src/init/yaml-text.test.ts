@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { stringify } from 'yaml';
-import { commentOut, prependValue, readData, scalarText, setValue } from './yaml-text.ts';
+import { prependValue, readData, scalarText, setValue } from './yaml-text.ts';
 
 const text = fc.oneof(
   fc.string(),
@@ -23,7 +23,7 @@ const file = fc
   .tuple(service, service, style, fc.constantFrom('\n', '\r\n'))
   .map(([web, db, options, ending]) => {
     const yaml = stringify({ services: { web, db } }, options).replaceAll('\n', ending);
-    return { web, db, yaml, isFlow: options.collectionStyle === 'flow' };
+    return { web, db, yaml };
   });
 
 it('sets keys in any style, and changes no other data', () => {
@@ -34,14 +34,6 @@ it('sets keys in any style, and changes no other data', () => {
       name: 'shop',
       services: { web: { ...web, 'x-rollcall': { route } }, db },
     });
-  });
-  fc.assert(property);
-});
-
-it('comments out exactly one key', () => {
-  const property = fc.property(file, ({ web: { ports: _, ...web }, db, yaml, isFlow }) => {
-    fc.pre(!isFlow && Object.keys(web).length > 0);
-    expect(readData(commentOut(yaml, ['services', 'web', 'ports']))).toEqual({ services: { web, db } });
   });
   fc.assert(property);
 });

@@ -22,6 +22,7 @@ export type Path = readonly string[];
 
 /** Compose's own tags, such as !reset, would cause warnings. */
 const OPTIONS = { merge: true, logLevel: 'error' } as const;
+const MERGE_TAG = /!(override|reset)/;
 
 /**
  * Returns the data, with aliases and merge keys resolved.
@@ -29,7 +30,7 @@ const OPTIONS = { merge: true, logLevel: 'error' } as const;
  * @throws Error if the text is not one valid YAML document
  */
 export function readData(text: string): unknown {
-  return parse(text, OPTIONS);
+  return parse(text, { ...OPTIONS, maxAliasCount: 100_000 });
 }
 
 /** Returns a string as a YAML scalar that is valid in both block and flow style. */
@@ -73,14 +74,11 @@ export function prependValue(text: string, key: string, value: string): string {
   return splice(text, start, start, `${key}: ${value}${lineEnding(text)}${indentAt(text, start)}`);
 }
 
-/** Turns the lines of a key into comments. It does nothing if the key is inherited or in a flow-style map. */
-export function commentOut(text: string, path: Path): string {
-  const { map, entry, rest } = descend(text, path);
-  if (!entry || rest.length > 0 || map.flow) return text;
-  const indent = indentAt(text, entry.key.range[0]);
-  const [start, end] = [entry.key.range[0] - indent.length, endOfEntry(text, entry)];
-  const lines = text.slice(start, end).replace(new RegExp(`^ {0,${indent.length}}(?=.*\\S)`, 'gm'), '$&# ');
-  return splice(text, start, end, lines);
+/** Returns `!override` or `!reset` if the value at a path has that tag. */
+export function tagAt(text: string, path: Path): string | undefined {
+  if (!MERGE_TAG.test(text)) return undefined;
+  const { entry, rest } = descend(text, path);
+  return rest.length === 0 ? MERGE_TAG.exec(entry?.value?.tag ?? '')?.[0] : undefined;
 }
 
 /** Follows a path through the maps that are written out. `rest` is the part after `entry`, or else within `map`. */

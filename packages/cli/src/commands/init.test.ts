@@ -88,8 +88,8 @@ x-app: &app
 services:
     web:
         <<: *app
-        # ports:
-        # - "\${PORT:-80}:8000"   # public
+        ports:
+        - "\${PORT:-80}:8000"   # public
         depends_on: { migrate: { condition: service_completed_successfully } }
         x-rollcall:
             route: /
@@ -103,7 +103,7 @@ services:
             port: none
     migrate: *app
     db:
-        # container_name: db
+        container_name: db
         image: postgres:17
         ports: [5432]
 `;
@@ -132,15 +132,15 @@ it('keeps other services as reachable as they were', async () => {
     `services:
   api: { build: api, ports: ['8081:80'] }
   admin: { build: admin, ports: ['127.0.0.1:8082:80'] }
-  proxy: { image: nginx, ports: ['443:443', '80:80'] }
+  proxy: { image: nginx, ports: ['81:81', '80:80'] }
   cache: { build: { dockerfile_inline: FROM redis }, ports: ['6379:6379'] }`,
   );
-  expect((await init()).text).toContain('proxy no longer publishes 443');
+  expect((await init('--route', '/')).text).toContain('Only `docker compose up` publishes port 81 of proxy.');
   const { services } = readData(await read()) as { services: Record<string, object> };
   expect(services).toEqual({
-    api: { build: 'api', ports: [], 'x-rollcall': { route: 'tcp:8081', port: 80 } },
-    admin: { build: 'admin', ports: [], 'x-rollcall': { port: 80 } },
-    proxy: { image: 'nginx', ports: [], 'x-rollcall': { route: '/', port: 80 } },
+    api: { build: 'api', ports: ['8081:80'], 'x-rollcall': { route: 'tcp:8081', port: 80 } },
+    admin: { build: 'admin', ports: ['127.0.0.1:8082:80'], 'x-rollcall': { route: '', port: 80 } },
+    proxy: { image: 'nginx', ports: ['81:81', '80:80'], 'x-rollcall': { route: '/', port: 80 } },
     cache: { build: { dockerfile_inline: 'FROM redis' }, ports: ['6379:6379'] },
   });
 });
@@ -155,26 +155,10 @@ it('does not let a worker inherit the route of the service that it is merged wit
   expect(services['jobs']?.['x-rollcall']).toEqual({ port: 'none' });
 });
 
-it('keeps the name by which others call a plain container, and warns about what it cannot keep', async () => {
-  await write(
-    'compose.yaml',
-    `services:
-  web:
-    build: .
-    container_name: shop_web
-    ports: ['127.0.0.1:8000:8000']
-  db:
-    image: postgres
-    container_name: shop_db
-`,
-  );
+it('warns that a service on the loopback address becomes public', async () => {
+  await write('compose.yaml', 'services: { web: { build: ., ports: [127.0.0.1:8000:8000] } }');
   const { text } = await init('--host', 'deploy@example.com');
-  expect(text).toContain('The host name shop_web will no longer resolve.');
   expect(text).toContain('web was published only on 127.0.0.1. On a server, its route / is public.');
-  expect(readData(await read())).toHaveProperty('services.db', {
-    image: 'postgres',
-    networks: { default: { aliases: ['shop_db'] } },
-  });
 });
 
 const HOST = ['--host', 'deploy@example.com'];
@@ -274,19 +258,19 @@ const ROUTE = ['--service', 'web', '--route', 'a.test'];
 const BY_HAND = 'services.web.x-rollcall.route: a.test';
 
 it.each([
-  [`x-base: &base { x-rollcall: { nodes: 3 } }\n${WEB}    <<: *base`, ROUTE, BY_HAND],
-  ['x-all: &all { web: { build: . } }\nservices: { <<: *all }', ROUTE, BY_HAND],
-  [`${WEB}    x-rollcall: &a { port: 80 }\n  api: { build: ., x-rollcall: *a }`, ROUTE, BY_HAND],
-  ['services:\n  web: &web { build: . }\n  tool: { <<: *web, profiles: [dev] }', ROUTE, BY_HAND],
   [`${WEB}    x-rollcall:\n      route:\n      - b.test\n      port: 80`, ROUTE, BY_HAND],
   [`x-rollcall: &a\n${WEB}`, ['--host', 'a@b'], 'x-rollcall.host: ssh://a@b'],
-  [`${WEB}  jobs: { extends: web }`, ROUTE, 'jobs would inherit x-rollcall'],
-  [`${WEB}  jobs: { extends: { service: web } }`, ROUTE, 'jobs would inherit x-rollcall'],
   ['services:\n  web: [', [], 'is not valid YAML'],
-  ['include: [other.yaml]', [], 'does not define services'],
-  ['services: { db: { image: mysql, ports: [3306] } }', [], 'Choose one with --service: db.'],
-  ['services: { ui: { image: adminer, ports: [80:8080] } }', HOST, 'Choose one with --service: ui.'],
-  [`${SITE}  db: { image: redis, ports: [&port 1], expose: [*port] }`, HOST, 'db.ports: 1 -> 127.0.0.1::1'],
+  ['volumes: {}', [], 'does not define services'],
+  ['include: [other.yaml]', [], 'other.yaml cannot be read'],
+  [`${WEB}    profiles: [site]`, [], 'Choose one with --profile: site.'],
+  [WEB, ['--env-file', '.'], 'is not a regular file'],
+  ['services: { db: { image: mysql, ports: [3306] } }', ['--route', '/'], 'Choose one with --service: db.'],
+  [
+    'services: { ui: { image: adminer, ports: [80:8080] } }',
+    ['--route', '/'],
+    'Choose one with --service: ui.',
+  ],
   [`${SITE}  admin: { build: ., ports: [127.0.0.1:81:81] }`, HOST, '--service admin or --service web'],
   [BEFORE, ['--service', 'job'], 'did you mean'],
   [BEFORE, ['--https'], '--https requires a route with a host name'],

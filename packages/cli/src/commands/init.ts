@@ -12,11 +12,11 @@ export const init = defineCommand({
   summary: 'Create compose.yaml, or prepare an existing Compose file for Rollcall',
   details: [
     'Without a Compose file, the command writes one for the Dockerfile in the current directory.',
-    'In an existing file, it adds x-rollcall to the main service and to the other services with a `build`, and ' +
-      'comments out the keys that no longer apply, such as `ports`. Databases, jobs and other images remain ' +
-      'plain containers. The rest of the file is kept as it is. Run the command again to change a value.',
-    'With --host, only the route is public, over IPv4 and IPv6. The ports of plain containers move to 127.0.0.1, ' +
-      'also in override files, and the app gets `protect: true`.',
+    'In an existing file, it adds x-rollcall to the main service, and to the servers and workers with a `build`. ' +
+      'Databases, jobs, schedulers, a proxy with its own TLS and anything in doubt remain plain containers. The ' +
+      'file still works with `docker compose up`. Run the command again to change a value.',
+    'With --host, only the main service is public, over IPv4 and IPv6. The ports of other plain containers move to ' +
+      '127.0.0.1, also in override and included files, and the app gets `protect: true`.',
   ],
   options: {
     host: single({
@@ -41,6 +41,11 @@ export const init = defineCommand({
         text === NO_PORT || (/^[1-9]\d*$/.test(text) && Number(text) <= 65_535) ? text : undefined,
     }),
     file: { ...clusterOptions.file, description: 'Compose file; x-rollcall is added to the first one' },
+    profile: { ...clusterOptions.profile, description: 'Also prepare the services of a Compose profile' },
+    'env-file': {
+      ...clusterOptions['env-file'],
+      description: 'File with the variables that `deploy` will use',
+    },
   },
   examples: [
     ['Deploy to the local engine', 'rollcall init'],
@@ -55,16 +60,17 @@ export const init = defineCommand({
         `--route cannot be used with --port ${NO_PORT}: a worker serves no requests`,
       );
     }
-    const options = { ...values, files: values.file, route: values.route?.join(', ') };
-    const { path, isNew, edits, warnings, isForServer } = await initAppFile(directory, options);
+    const options = { ...values, route: values.route?.join(', ') };
+    const { path, isNew, edits, notes, warnings, isPrivate } = await initAppFile(directory, options);
     const file = relative(directory, path);
     if (edits.length === 0) stdout.write(`${file} needs no changes\n`);
     for (const edit of edits) {
       const headline = `${isNew ? 'Created' : 'Updated'} ${relative(directory, edit.path)}:`;
       stdout.write([headline, ...edit.changes.map((change) => `  ${change}`), ''].join('\n'));
     }
+    host.print(list('Notes:', notes, createPaint(stdout)));
     for (const warning of warnings) progress.warn(warning);
-    const problems = await remainingProblems(values.file, isForServer, host);
+    const problems = await remainingProblems(values, isPrivate, host);
     host.print(list('Fix these problems before you deploy:', problems, createPaint(stdout)));
     host.print(msg`Next, review ${file} and run ${suggest('deploy')}.\n`);
   },

@@ -1,0 +1,63 @@
+/** The images, commands and ports that `init` recognizes. What it does not recognize stays as under Compose. */
+
+/** Matches one of the names as a whole word, which any character but a letter delimits. */
+function words(names: string): RegExp {
+  return new RegExp(`(?<![a-z])(${names.trim().split(/\s+/).join('|')})(?![a-z])`, 'i');
+}
+
+/** Matches an image whose repository ends with one of the names. */
+function images(names: string): RegExp {
+  return new RegExp(`(^|/)(${names.trim().split(/\s+/).join('|')})([:@]|$)`);
+}
+
+/** Two containers of these must never run side by side, even if the project builds its own image of them. */
+export const DATA_STORE = images(`
+  postgres postgresql postgis pgvector timescaledb mysql mysql-server mariadb mongo mongodb redis redismod redis-stack
+  valkey memcached rabbitmq elasticsearch opensearch mssql/server azure-sql-edge minio clickhouse-server kafka redpanda
+  zookeeper cassandra cockroach couchdb dynamodb-local etcd influxdb meilisearch nats neo4j qdrant solr typesense weaviate`);
+
+/** These give access to data or to the host, often without a password, so they only get a route with --service. */
+export const ADMIN_TOOL = words(`
+  adminer phpmyadmin pgadmin pgweb cloudbeaver mongo-express redis-commander redisinsight kibana logstash kafka-ui
+  kafdrop flower mailhog mailpit mailcatcher maildev smtp4dev portainer dozzle cadvisor prometheus jaegertracing
+  localstack selenium ollama`);
+
+export const PROXY = images(`
+  nginx nginx-unprivileged nginx-proxy nginx-proxy-manager openresty caddy caddy-docker-proxy httpd haproxy varnish
+  envoy traefik swag https-portal`);
+
+/** These start s6-overlay, which must be PID 1. */
+export const OWN_INIT = words(
+  'linuxserver hotio jitsi paperless-ngx home-assistant nginx-proxy-manager serversideup',
+);
+
+export const SCHEDULER = words(`
+  beat celerybeat cron crond cronjobs? supercronic schedule scheduler rqscheduler runapscheduler clock clockwork
+  run_huey huey_consumer`);
+
+export const WORKER = words(`
+  workers? work jobs queue consumer consume celery celeryworker rqworker sidekiq resque good_job horizon dramatiq arq`);
+
+export const ONE_OFF = words('seeds? seeder migrate migrations? migrator init setup fixtures tests?');
+
+export const SERVER = words(`
+  gunicorn uvicorn daphne hypercorn granian uwsgi runserver puma unicorn serve server php-fpm nginx apache2-foreground
+  flask\\b.*\\srun rails\\ss`);
+
+/** The ports that base images expose. */
+export const BASE_PORTS: readonly (readonly [RegExp, number])[] = [
+  [/fpm/, 9000],
+  [images('nginx-unprivileged tomcat'), 8080],
+  [images('nginx httpd'), 80],
+  [/[:-]apache/, 80],
+];
+
+export const WEB_PORT = /^(80|[345]000|4200|8[01]\d\d|8888|9000)$/;
+export const TLS_PORT = /^8?443$/;
+/** Debuggers and live reload. */
+export const DEBUG_PORT = /^(2345|5005|5678|5858|9003|9229|9230|24678|35729)$/;
+/** Databases, queues and DNS resolvers. */
+export const DATA_PORT =
+  /^(53|1433|1521|2181|2379|3306|4222|5432|5672|6379|6432|7687|9042|9092|9200|11211|26257|27017)$/;
+/** FTP, SSH, mail, LDAP, MQTT, RTMP, XMPP and game servers. */
+export const NOT_HTTP_PORT = /^(21|22|25|143|389|465|587|993|1883|1935|2222|5222|25565|27015|64738)$/;

@@ -1,0 +1,104 @@
+/** Finds the port on which a service listens. */
+import { DEFAULT_SERVICE } from '@rollcall/deploy';
+import { OWN_PORTS } from '../service-spec.ts';
+import { BASE_PORTS, DATA_PORT, DEBUG_PORT, NOT_HTTP_PORT, SERVER, TLS_PORT, WEB_PORT } from './known.ts';
+import { isPublic, type PortMapping } from './port-mapping.ts';
+import { isDependency, isProxy } from './service-kind.ts';
+import type { Service } from './services.ts';
+
+/** As in `--bind 0.0.0.0:8000`, `-b :8000` and `--port=8000`. */
+const LISTEN_ADDRESS = /(?:0\.0\.0\.0:|\[::\]:|[\s=]0?:|\s--port[\s=])(\d{2,5})\b/;
+
+/** Undefined unless the files show it: a node with a wrong port never becomes ready. */
+export function knownPort(service: Service, all: readonly Service[]): string | undefined {
+  const target = (mapping?: PortMapping) => mapping?.written.target.replace(/^(\d+)-\d+$/, '$1');
+  const published = mainMapping(service);
+  const command = service.commandLine || service.dockerfile?.command || '';
+  if (published && !DEBUG_PORT.test(published.target)) return target(published);
+  const [called] = calledPorts(service, all);
+  const proxies = all.filter((each) => isProxy(each) && isDependency(service, [each]));
+  const usesSocket = /unix:|\.sock\b/.test([command, ...proxies.map((each) => each.configuration)].join());
+  if (called || usesSocket) return called;
+  // Earlier commands of a script wait for other services' ports.
+  const last = command.split(/&&|;|\s--\s/).at(-1) ?? '';
+  const listened = SERVER.test(last) || last.includes('0.0.0.0') ? LISTEN_ADDRESS.exec(last)?.[1] : undefined;
+  return target(service.exposed.find(isTcp)) ?? listened ?? imagePort(service, all)?.toString();
+}
+
+/** The ports in addresses such as `api:5000`, in other services' variables and in a proxy's configuration. */
+export function calledPorts(service: Service, all: readonly Service[]): string[] {
+  const names = [service.name, service['container_name'] ?? []]
+    .flat()
+    .map((each) => String(each).replace(/\W/g, '\\$&'));
+  const address = new RegExp(`(?<![\\w.-])(?:${names.join('|')}):(\\d{2,5})(?![\\w@.:])`, 'g');
+  const callers = all.filter((each) => each !== service && each.isEnabled);
+  const text = [...callers.filter(isProxy), ...callers].map(({ configuration }) => configuration).join('\n');
+  return [...new Set([...text.matchAll(address)].flatMap(([, port]) => port ?? []))];
+}
+
+/** An image's port means nothing to a service that runs something else in it. */
+function imagePort(service: Service, all: readonly Service[]): number | undefined {
+  const { name, build, commandLine, dockerfile, baseImage } = service;
+  const isShared =
+    build &&
+    all.some(
+      (each) =>
+        each !== service &&
+        each.commandLine === commandLine &&
+        JSON.stringify(each.build) === JSON.stringify(build),
+    );
+  const isCalled = name === DEFAULT_SERVICE || isDependency(service, all.filter(isProxy));
+  const serves = commandLine ? SERVER.test(commandLine) || name === DEFAULT_SERVICE : !isShared || isCalled;
+  if (!serves) return undefined;
+  const command = commandLine || dockerfile?.command;
+  const base =
+    command && !/fpm|nginx|apache/.test(command)
+      ? undefined
+      : BASE_PORTS.find(([image]) => image.test(baseImage));
+  return dockerfile?.ports.find((port) => !DEBUG_PORT.test(String(port))) ?? ownPort(service) ?? base?.[1];
+}
+
+/** The default port of an image that contains the Rollcall runtime, and so cannot run as a plain container. */
+export function ownPort({ baseImage }: Service): number | undefined {
+  return OWN_PORTS[/rollcall\/\w+/.exec(baseImage)?.[0] ?? ''];
+}
+
+/** The entry of `ports` that is most likely the site's. */
+export function mainMapping({ mappings }: Service): PortMapping | undefined {
+  const doubts = (each: PortMapping) =>
+    [
+      each.published !== '80',
+      each.target !== '80',
+      !mayBeHttp(each),
+      each.target.includes('-'),
+      !isPublic(each),
+      !WEB_PORT.test(each.target),
+    ].join();
+  return mappings.filter(isTcp).sort((one, other) => doubts(one).localeCompare(doubts(other)))[0];
+}
+
+export function mayBeHttp(mapping: PortMapping): boolean {
+  return (
+    isTcp(mapping) &&
+    ![TLS_PORT, DEBUG_PORT, DATA_PORT, NOT_HTTP_PORT].some((each) => each.test(mapping.target))
+  );
+}
+
+export function isTcp({ protocol }: PortMapping): boolean {
+  return /^(tcp)?$/i.test(protocol);
+}
+
+/** Keeps a service reachable at its port on the host. A port on one address, such as the loopback, must not become public. */
+export function tcpRoute(service: Service): string | undefined {
+  const { published = '', target = '', written } = mainMapping(service) ?? {};
+  const isOpen = /^[^-]+$/.test(published) && restrictedAddress(service) === undefined;
+  return isOpen && !/^(80|443)$/.test(published) && !DEBUG_PORT.test(target)
+    ? `tcp:${written?.published}`
+    : undefined;
+}
+
+/** The one address, such as the loopback, on which a service's main port is published. */
+export function restrictedAddress(service: Service): string | undefined {
+  const { address = '', written } = mainMapping(service) ?? {};
+  return ['', '0.0.0.0', '::', '[::]'].includes(address) ? undefined : written?.address;
+}
