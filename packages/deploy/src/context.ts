@@ -18,6 +18,14 @@ export interface Session {
   readonly relock: () => Promise<void>;
 }
 
+/** Connects the wait for a service with the changes of other services. */
+export interface RunningTurn {
+  /** Call this at every check, with whether a new container has yet to become ready. */
+  report(isStarting: boolean): void;
+  /** Whether the service runs ahead of a dependency, in which case it may exit and be restarted. */
+  isEarly(): boolean;
+}
+
 /** A snapshot of a cluster, and everything that a command needs to change it. */
 export interface DeployContext extends Cluster, Session {
   /** Takes a new snapshot. */
@@ -31,6 +39,8 @@ export interface DeployContext extends Cluster, Session {
   readonly renewsVolumes: boolean;
   /** The services whose nodes are ready without a route, because they get theirs when another service gives it up. */
   readonly awaitingRoutes?: readonly string[] | undefined;
+  /** Set while other services of the app wait for their turn. */
+  readonly turn?: RunningTurn;
   /** The gossip key file for new containers; undefined if Compose provides the key. */
   readonly keyFile: (() => Promise<Omit<FileForContainer, 'owner'>>) | undefined;
   /** The secrets that new containers may need. */

@@ -104,7 +104,9 @@ export function deviations(host: MemoryHost, versions: Versions): string[] {
     if (slots.indexOf(slots[index] ?? '') !== index) return `${name} and its predecessor both exist`;
     if (state !== (desired?.isPlaceholder ? 'created' : 'running')) return `${name} is ${state}`;
     if (drainedAt !== undefined) return `${name} is drained`;
-    return policy === restartPolicyOf(desired?.spec.extras) ? [] : `${name} has the restart policy ${policy}`;
+    return policy === restartPolicyOf(desired?.spec.extras, desired?.finishing)
+      ? []
+      : `${name} has the restart policy ${policy}`;
   });
   return [...absent.map((service) => `${service} has no container`), ...wrong];
 }

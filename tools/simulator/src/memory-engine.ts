@@ -87,9 +87,18 @@ function containerEffects(host: MemoryHost): Effects<Engine> {
       return previous;
     },
     life(id) {
-      const { state, createdAt, exitCode, startedAt: at } = host.get(id);
+      const { state, createdAt, exitCode, startedAt: at, policy: restartPolicy } = host.get(id);
       const startedAt = at === undefined ? at : new Date(at);
-      return { state, createdAt, exitCode, startedAt, outOfMemory: false, restarts: 0, endedAt: undefined };
+      return {
+        state,
+        createdAt,
+        exitCode,
+        startedAt,
+        restartPolicy,
+        outOfMemory: false,
+        restarts: 0,
+        endedAt: undefined,
+      };
     },
     health(id) {
       const test = host.images.byId.get(host.find(id)?.imageId ?? '')?.config.Healthcheck?.Test;
@@ -116,6 +125,7 @@ function imageEffects(host: MemoryHost): Effects<Engine> {
   const configOf = (name: string) => images.find(name)?.config ?? {};
   return {
     architecture: () => 'amd64',
+    shellArchitecture: () => 'amd64',
     images: () => images.list(),
     imageId: (name) => images.find(name)?.id,
     finishedImage: (name) => images.find(name),

@@ -22,7 +22,7 @@ type Files = Readonly<Record<string, string>>;
 export interface MemoryContainer extends EngineContainer {
   /** Undefined for a container that only reserves a name. */
   readonly desired?: DesiredContainer;
-  /** With the image's variables. FLAW and JOB_SECONDS determine how its app behaves. */
+  /** With the image's variables. FLAW, JOB_SECONDS, RUN_SECONDS and AWAITS determine how its app behaves. */
   readonly env: Environment;
   readonly files: Files;
   readonly policy: string;
@@ -79,8 +79,14 @@ export class MemoryHost {
 
   advanceTo(now: number): void {
     this.now = now;
-    for (const { id, exit } of this.containers.values())
+    for (const { id, exit, env, state } of this.containers.values()) {
       if (exit && exit.at <= now) this.#exit(id, exit.code);
+      // The app's startup begins when the service that it waits for runs.
+      const isAwaited = (each: MemoryContainer) =>
+        each.state === 'running' && !each.desired?.oneOff && each.desired?.spec.service === env['AWAITS'];
+      if (env['AWAITS'] && state === 'running' && !this.all.some(isAwaited))
+        this.update(id, { startedAt: now });
+    }
   }
 
   reserve(name: string, labels: Environment, imageId = ''): string | undefined {
@@ -105,7 +111,7 @@ export class MemoryHost {
       this.writeVolume(source, {});
       return { type: 'volume', source, path, isWritable: !isReadOnlyVolume(volume) };
     });
-    const policy = oneOff ? 'no' : restartPolicyOf(spec.extras);
+    const policy = oneOff ? 'no' : restartPolicyOf(spec.extras, desired.finishing);
     const networks = containerEndpoints(desired, cluster)
       .slice(0, 1)
       .map(({ network }) => network);
@@ -119,7 +125,8 @@ export class MemoryHost {
     if (isActive(container)) return;
     if (!networks.every((name) => this.networks.has(name)))
       throw new CliError('ENGINE_FAILED', `a network of ${container.name} does not exist`);
-    const exit = desired?.oneOff && { at: this.now + ONE_OFF_MS, code: 0 };
+    const runMs = desired?.oneOff ? ONE_OFF_MS : Number(env['RUN_SECONDS'] ?? 0) * 1000;
+    const exit = runMs > 0 ? { at: this.now + runMs, code: 0 } : undefined;
     this.update(id, { state: 'running', exitCode: 0, wasStopped: false, startedAt: this.now, exit });
     if (!exit && env['FLAW'] === 'crash')
       this.update(id, { state: policy === 'no' ? 'exited' : 'restarting', exitCode: 1 });

@@ -129,7 +129,7 @@ it.each<[object, object, string]>([
     {},
     'volumes.volume.subpath is not',
   ],
-  [web({ restart: 'no' }), {}, 'services.web.restart is not supported with this value'],
+  [web({ restart: 'never' }), {}, 'services.web.restart must be no, always'],
   [web({ links: ['db:database'] }), {}, 'services.web.links is not supported with an alias'],
   [web({ environment: { ROLLCALL_ROUTE: '/' } }), {}, 'ROLLCALL_ROUTE is not allowed: use x-rollcall.route'],
   [web({ labels: { 'rollcall.role': 'a' } }), {}, 'services.web.labels has rollcall.role'],

@@ -1,5 +1,5 @@
 import { isScalable, requireBalancer, requireCluster } from '@rollcall/deploy';
-import { selectTargets } from '../desired/restart-targets.ts';
+import { restartingDependents, selectTargets } from '../desired/restart-targets.ts';
 import { change } from './change.ts';
 import { openCluster } from './open-cluster.ts';
 import { clusterOptions, dryRun, rolloutOptions, target } from './options/common-options.ts';
@@ -32,7 +32,8 @@ export const restart = defineCommand({
     const found = await requireCluster(await driver.read());
     const targets = selectTargets(found, values.target);
     if (targets.some(isScalable)) requireBalancer(found);
-    const desired = { restart: { containers: targets, strategy } };
+    const dependents = await restartingDependents(found, values.target);
+    const desired = { restart: { containers: targets, dependents, strategy } };
     if (!(await change({ driver, cluster: found, desired }, values, host))) return;
     host.stdout.write(`${values.target ?? found.name} was restarted\n`);
   },

@@ -1,13 +1,16 @@
 import {
   CliError,
   type Cluster,
+  containersOf,
   type FoundContainer,
   findTargets,
+  History,
   isLive,
   isPlaceholder,
   isScalable,
   msg,
   plainContainers,
+  serviceContainers,
   suggest,
 } from '@rollcall/deploy';
 
@@ -50,4 +53,17 @@ export function selectTargets(cluster: Cluster, name: string | undefined): Found
       advice: msg`See ${suggest('ps')}.`,
     },
   );
+}
+
+/** The running containers of the services that depend on this one with `restart: true`. */
+export async function restartingDependents(
+  cluster: Cluster,
+  name: string | undefined,
+): Promise<FoundContainer[]> {
+  const containers = serviceContainers(cluster);
+  if (!containers.some(({ service, spec }) => service === name && spec?.isFromFile)) return [];
+  const { services = [] } = (await History.read(cluster)).current ?? {};
+  return services
+    .filter(({ dependsOn = [] }) => dependsOn.some(({ service, restarts }) => restarts && service === name))
+    .flatMap((key) => containersOf(key, containers).filter(isLive));
 }

@@ -37,6 +37,8 @@ export interface ContainerLife {
   readonly taskStatus?: string;
   /** How often the engine has restarted it automatically. */
   readonly restarts: number;
+  /** As for `docker run --restart`. */
+  readonly restartPolicy?: string;
   readonly startedAt: Date | undefined;
   /** Undefined if it has never exited. */
   readonly endedAt: Date | undefined;

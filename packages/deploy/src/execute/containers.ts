@@ -16,6 +16,7 @@ import {
 import { containerEndpoints, type Endpoint } from '../model/endpoints.ts';
 import { CliError } from '../model/errors.ts';
 import { restartPolicyOf } from '../model/extra-settings.ts';
+import { allowsFinishing, runsImageServer, STOPPED_EXIT_CODE, watchedCommand } from '../model/finishing.ts';
 import { isLeaving, leavingContainers, plainContainers } from '../model/labels.ts';
 import { inheritedNetworks } from '../model/networks.ts';
 import { choosePeers, peerServices } from '../model/peers.ts';
@@ -37,7 +38,13 @@ export async function create(container: DesiredContainer, context: DeployContext
   const peers =
     peerServices(container.spec).length > 0 &&
     choosePeers(container.spec, plainContainers(await context.read()));
-  const id = await engine.create(name, { ...container, inheritedVolumes: volumes, ...(peers && { peers }) });
+  const finishing = await finishingOf(container, context);
+  const id = await engine.create(name, {
+    ...container,
+    ...finishing,
+    inheritedVolumes: volumes,
+    ...(peers && { peers }),
+  });
   try {
     const networks = [...(container.spec.networks ?? [])];
     for (const network of inheritedNetworks(container, name, containers)) {
@@ -55,6 +62,20 @@ export async function create(container: DesiredContainer, context: DeployContext
     throw error;
   }
   return id;
+}
+
+async function finishingOf(
+  { role, spec, imageId, oneOff }: DesiredContainer,
+  { engine }: DeployContext,
+): Promise<Pick<DesiredContainer, 'finishing' | 'watchedCommand'>> {
+  if (role !== 'plain' || oneOff || !allowsFinishing(spec)) return {};
+  const [image, history] = await Promise.all([engine.finishedImage(imageId), engine.imageHistory(imageId)]);
+  if (!image) return { finishing: 'unwatched' };
+  if (spec.extras?.restartPolicy !== 'no' && runsImageServer(spec, image.config, history)) return {};
+  const command = watchedCommand(spec, image.config);
+  return command && (await engine.shellArchitecture(imageId))
+    ? { finishing: 'watched', watchedCommand: command }
+    : { finishing: 'unwatched' };
 }
 
 /** Adds the files and networks that the engine does not accept at creation. */
@@ -81,6 +102,8 @@ async function prepare(
 export async function start(container: FoundContainer, context: StepContext): Promise<void> {
   const { id, role, spec } = container;
   if (role === 'balancer') await openPorts(id, context);
+  // It has the policy of a server by now, or gets it when it is ready.
+  if (isLive(container) && container.finishing === 'unwatched') return;
   await restoreRestartPolicy(container, context);
   if (isLive(container)) return;
   // The command that created it may have been interrupted before this.
@@ -107,7 +130,8 @@ export async function stop(container: FoundContainer, { engine, progress }: Depl
   const { exitCode } = life;
   const killed = killedText(container, life);
   if (killed) progress.warn(`${displayName(container)} ${killed}`);
-  return `${role === 'backend' ? 'drained, ' : ''}stopped${exitCode === 0 ? '' : `, ${exitText(exitCode)},`}`;
+  const isClean = exitCode === 0 || (role === 'plain' && exitCode === STOPPED_EXIT_CODE);
+  return `${role === 'backend' ? 'drained, ' : ''}stopped${isClean ? '' : `, ${exitText(exitCode)},`}`;
 }
 
 /** An interruption is not checked for in between, because it would leave the container stopped. */
@@ -120,10 +144,10 @@ export async function stopAndStart(container: FoundContainer, context: StepConte
 
 /** Reverts that part of the `retire` operation. */
 async function restoreRestartPolicy(
-  { id, role, spec, compose }: FoundContainer,
+  { id, role, spec, compose, finishing }: FoundContainer,
   { engine, journal }: StepContext,
 ): Promise<void> {
-  const policy = compose ? journal.restartPolicies.get(id) : restartPolicyOf(spec?.extras);
+  const policy = compose ? journal.restartPolicies.get(id) : restartPolicyOf(spec?.extras, finishing);
   if (role !== 'balancer' && policy !== undefined) await engine.setRestartPolicy(id, policy);
 }
 

@@ -14,6 +14,7 @@ import { holdingRequests } from './hold.ts';
 import { removeAll } from './remove.ts';
 import { awaitNodes, awaitPlain, createOnly, startAll } from './start.ts';
 import { Journal, type StepContext } from './step-context.ts';
+import { takeTurns } from './turns.ts';
 import { Watch } from './watch.ts';
 
 /** After these errors, the command can no longer change the cluster. */
@@ -120,7 +121,10 @@ async function rollBack(
   context.progress.note(`${error.message}; rolling back${subject ? ` ${subject}` : ''}`);
   try {
     const { containers } = await context.read();
-    await runOperations(operations, { ...context, watch: await Watch.start([], context) });
+    // No other service may start while this one waits for its old containers.
+    const { turn, ...alone } = context;
+    turn?.report(false);
+    await runOperations(operations, { ...alone, watch: await Watch.start([], alone) });
     const kept = keptVolumesText(unusedVolumes(containers, (await context.read()).all));
     return error.withAdvice(outcome, ...kept.split('\n').filter((line) => line !== ''));
   } catch (second) {
@@ -153,8 +157,13 @@ function runOperation(operation: Operation, context: StepContext): Promise<unkno
       return restore(operation, context);
     case 'remove':
       return removeAll(operation, context);
-    case 'together':
-      return all(operation.branches, (steps) => runSteps(steps, context));
+    case 'together': {
+      const { branches, turns } = operation;
+      if (!turns) return all(branches, (steps) => runSteps(steps, context));
+      return takeTurns(turns, context.clock, (index, turn) =>
+        runSteps(branches[index] ?? [], { ...context, turn }),
+      );
+    }
     case 'call':
       return operation.run(context);
   }

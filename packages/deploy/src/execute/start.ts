@@ -3,6 +3,7 @@
 import { all } from '../model/async.ts';
 import type { DesiredContainer } from '../model/container.ts';
 import { CliError, type CliErrorCode } from '../model/errors.ts';
+import { restartPolicyOf } from '../model/extra-settings.ts';
 import { distinctVolumes } from '../model/mounts.ts';
 import { shortImage } from '../model/release-name.ts';
 import type { OperationOf, Starting } from '../plan/steps.ts';
@@ -78,8 +79,13 @@ export async function awaitNodes(
 }
 
 export async function awaitPlain(
-  { container, mustBeHealthy }: OperationOf<'await plain'>,
+  { container, ...expected }: OperationOf<'await plain'>,
   context: StepContext,
 ): Promise<void> {
-  await untilPlainReady(await requireExisting(container, context), mustBeHealthy, context);
+  const found = await requireExisting(container, context);
+  const outcome = await untilPlainReady(found, expected, context);
+  // It must return after a reboot, at which it may exit with 0.
+  if (outcome === 'ready' && found.finishing === 'unwatched')
+    await context.engine.setRestartPolicy(found.id, restartPolicyOf(found.spec?.extras));
+  context.progress.done(found.node, outcome);
 }

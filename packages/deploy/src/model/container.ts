@@ -88,7 +88,13 @@ export interface DesiredContainer {
   readonly peers?: Readonly<Record<string, string>>;
   /** Makes it a one-off container, which runs a command instead of the service. */
   readonly oneOff?: OneOff;
+  readonly finishing?: Finishing;
+  /** Replaces the entrypoint and the command of a plain container that is `watched`. */
+  readonly watchedCommand?: readonly string[];
 }
+
+/** Set for a plain container that may finish. Only the exit code of a `watched` one tells that from a stop. */
+export type Finishing = 'watched' | 'unwatched';
 
 export interface OneOff {
   readonly command: readonly string[];
@@ -133,6 +139,9 @@ export interface FoundContainer {
   readonly closedPorts?: readonly HostPort[];
   /** It was created as a placeholder, but may have been started since. */
   readonly isPlaceholder?: true;
+  readonly finishing?: Finishing;
+  /** It has done its work. Only a plan's observation sets this. */
+  readonly isFinished?: true;
   /** The container is unmanaged: Rollcall did not start it and does not change it. */
   readonly isByHand?: true;
   /** Set if Docker Compose created the container. */

@@ -91,7 +91,7 @@ export function extraDifferences(before: ExtraSettings = {}, after: ExtraSetting
     .map((name) => name.replace(/(?<=[a-z])(?=[A-Z])/g, ' ').toLowerCase());
 }
 
-/** The policy of a container with these settings, as for `docker run --restart`. */
-export function restartPolicyOf({ restartPolicy = 'unless-stopped' }: ExtraSettings = {}): string {
-  return restartPolicy;
+/** The policy with which a container starts, as for `docker run --restart`. */
+export function restartPolicyOf({ restartPolicy }: ExtraSettings = {}, finishing?: string): string {
+  return restartPolicy ?? (finishing ? 'on-failure' : 'unless-stopped');
 }

@@ -22,6 +22,7 @@ const SERVICE_LABEL = 'rollcall.service';
 /** The container's `Spec` as JSON. The image's ID is not in it, as the engine knows that. */
 const SPEC_LABEL = 'rollcall.spec';
 const SLOT_LABEL = 'rollcall.place';
+const FINISHING_LABEL = 'rollcall.finishing';
 const PLACEHOLDER_LABEL = 'rollcall.memory';
 
 const port = v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(65_535));
@@ -60,6 +61,7 @@ const labels = v.object({
   [SERVICE_LABEL]: v.exactOptional(v.string()),
   [SPEC_LABEL]: v.fallback(v.union([specLabel, v.undefined()]), undefined),
   [SLOT_LABEL]: v.exactOptional(v.string()),
+  [FINISHING_LABEL]: v.exactOptional(v.picklist(['watched', 'unwatched'])),
   [PLACEHOLDER_LABEL]: v.exactOptional(v.string()),
 });
 
@@ -98,11 +100,13 @@ export function sharedLabels(
 export function instanceLabels({
   node,
   slot,
+  finishing,
   isPlaceholder,
-}: Pick<DesiredContainer, 'node' | 'slot' | 'isPlaceholder'>): Record<string, string> {
+}: Pick<DesiredContainer, 'node' | 'slot' | 'finishing' | 'isPlaceholder'>): Record<string, string> {
   return {
     [NODE_LABEL]: node,
     ...(slot !== undefined && { [SLOT_LABEL]: slot }),
+    ...(finishing && { [FINISHING_LABEL]: finishing }),
     ...(isPlaceholder && { [PLACEHOLDER_LABEL]: 'true' }),
   };
 }
@@ -161,6 +165,7 @@ function labeledContainers(cluster: string, all: readonly EngineContainer[]): Fo
       [SERVICE_LABEL]: service,
       [SPEC_LABEL]: spec,
       [SLOT_LABEL]: slot = container.id,
+      [FINISHING_LABEL]: finishing,
       [PLACEHOLDER_LABEL]: placeholder,
     } = parsed.output;
     const { id, name, imageId, state, createdAt, networks, mounts } = container;
@@ -170,6 +175,7 @@ function labeledContainers(cluster: string, all: readonly EngineContainer[]): Fo
       {
         ...known,
         ...(container.host !== undefined && { host: container.host }),
+        ...(finishing && { finishing }),
         ...(placeholder !== undefined && { isPlaceholder: true as const }),
         ...(held !== undefined && heldPorts(held, cluster, all)),
       },

@@ -73,9 +73,18 @@ export function planChanges(
   const changes = workloads.flatMap((workload): ServiceChange[] => {
     const { service, role, count } = workload;
     const change = own.get(service);
-    if (!workload.spec.isJob) return change ? [change] : [];
+    const reasons = workload.dependsOn
+      .filter((each) => each.restarts && own.get(each.service)?.action === 'replace')
+      .map((each) => `it restarts with ${each.service}`);
+    if (!workload.spec.isJob) {
+      if (change || reasons.length === 0 || count === 0) return change ? [change] : [];
+      return [{ kind: 'service', service, role, action: 'restart', reasons, countBefore: count, count }];
+    }
     const isDue =
-      (change !== undefined && isDeployed(change)) || needed.has(workload) || failedJobs.has(service);
+      reasons.length > 0 ||
+      (change !== undefined && isDeployed(change)) ||
+      needed.has(workload) ||
+      failedJobs.has(service);
     return isDue && count > 0
       ? [
           {
@@ -114,9 +123,11 @@ function changeOf(workload: Workload, found: readonly FoundContainer[]): Service
   const reasons = [...new Set(found.flatMap((each) => whyOutdated(each, workload)))];
   if (reasons.length > 0) return change('replace', reasons);
   if (countBefore !== count) return change('scale');
+  if (found.length === count && found.every(({ isFinished }) => isFinished)) return undefined;
   // An interrupted restart leaves two equal containers in a slot.
   const isWhole =
-    found.length <= Math.max(count, 1) && found.every((each) => isLive(each) || isPlaceholder(each));
+    found.length <= Math.max(count, 1) &&
+    found.every((each) => isLive(each) || isPlaceholder(each) || each.isFinished);
   return isWhole && !workload.isUnverified ? undefined : change('start');
 }
 

@@ -21,7 +21,12 @@ export interface DesiredApp {
   /** Running sidecars are replaced if they differ from these. */
   readonly sidecars?: readonly DesiredContainer[];
   /** Containers to replace by copies of themselves. */
-  readonly restart?: { readonly containers: readonly FoundContainer[]; readonly strategy: Strategy };
+  readonly restart?: {
+    readonly containers: readonly FoundContainer[];
+    /** These restart afterwards. */
+    readonly dependents?: readonly FoundContainer[];
+    readonly strategy: Strategy;
+  };
   /**
    * Set if the workloads are a whole app, which changes in `depends_on` order. A rollback runs no `before-deploy`.
    * Otherwise, all workloads start together with the balancers.

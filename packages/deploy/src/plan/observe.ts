@@ -1,4 +1,5 @@
 import { allContainers, type Cluster } from '../cluster/cluster.ts';
+import { finishedIds, markFinished } from '../cluster/finished.ts';
 import { isDrained, readStatuses, workerState } from '../cluster/node-status.ts';
 import { halfReplaced } from '../cluster/overview/unfinished.ts';
 import type { DeployContext } from '../context.ts';
@@ -36,17 +37,19 @@ export interface Observed {
 export async function observe(desired: DesiredApp, context: DeployContext): Promise<Observed> {
   const { name, engine } = context;
   const { workloads = [], balancers = [], sidecars = [] } = desired;
-  const [containers, network, failedJobs, unavailable, finishing, stoodIn, usesHolders] = await Promise.all([
-    withEqualImages(allContainers(context), [...balancers, ...workloads, ...sidecars], engine),
-    engine.network(name),
-    all(workloads, (each) => failedJob(each, context)),
-    all(workloads, (each) => unavailableNodes(each, context)),
-    finishingWorkers(context),
-    isStoodIn(context.containers, context),
-    supportsHolders(desired, context),
-  ]);
+  const [containers, finished, network, failedJobs, unavailable, finishing, stoodIn, usesHolders] =
+    await Promise.all([
+      withEqualImages(allContainers(context), [...balancers, ...workloads, ...sidecars], engine),
+      finishedIds(plainContainers(context), engine),
+      engine.network(name),
+      all(workloads, (each) => failedJob(each, context)),
+      all(workloads, (each) => unavailableNodes(each, context)),
+      finishingWorkers(context),
+      isStoodIn(context.containers, context),
+      supportsHolders(desired, context),
+    ]);
   return {
-    containers,
+    containers: markFinished(containers, finished),
     leaving: leavingContainers(context),
     network,
     failedJobs: new Set(failedJobs.flat()),

@@ -5,7 +5,7 @@ import { type DesiredContainer, type FoundContainer, isLive } from '../model/con
 import { differences } from '../model/differences.ts';
 import { defaultPrefix, type Names } from '../model/names.ts';
 import { createAhead, stopFirst } from './replacement.ts';
-import { call, removal, type Step } from './steps.ts';
+import { call, type Operation, removal, type Step } from './steps.ts';
 import { UNRESOLVED, type Workload } from './workload.ts';
 
 /**
@@ -17,7 +17,7 @@ import { UNRESOLVED, type Workload } from './workload.ts';
  * @param mustBeHealthy another service depends on it with `service_healthy`
  */
 export function planPlain(
-  { service, count, spec, imageId = UNRESOLVED }: Workload,
+  { service, count, spec, imageId = UNRESOLVED, isUnverified }: Workload,
   found: readonly FoundContainer[],
   names: Names,
   mustBeHealthy: boolean,
@@ -32,25 +32,41 @@ export function planPlain(
   const current = found.find((each) => differences(each, { spec, imageId }).length === 0);
   const container = current ?? successor();
   const old = found.filter((each) => each !== current);
+  if (current?.isFinished && !mustBeHealthy) return removal(old, 'replaced');
   const starting =
     'id' in container ? { create: [], start: [container] } : { create: [container], start: [] };
   // After an interrupted update, the oldest is the one that last worked.
   const [previous, ...others] = old.toSorted((a, b) => a.createdAt.getTime() - b.createdAt.getTime());
+  const awaiting: Operation = {
+    do: 'await plain',
+    container,
+    mustBeHealthy,
+    isNew: !current || current.state === 'created' || isUnverified === true,
+    replacesServer: old.some(({ state }) => state === 'running'),
+  };
+  const unfinished = old.filter(({ isFinished }) => !isFinished);
   const step: Step = {
-    operations: [...stopFirst({ ...starting, old }), { do: 'await plain', container, mustBeHealthy }],
-    ...(previous && {
-      cleanup: [{ do: 'remove', containers: old, why: undefined }],
+    operations: [...stopFirst({ ...starting, old: unfinished }), awaiting],
+    ...(previous && { cleanup: [{ do: 'remove', containers: old, why: undefined }] }),
+    ...(previous?.isFinished && {
       rollback: {
-        operations: [
-          { do: 'retire', containers: [container, ...others] },
-          { do: 'start', create: [], start: [previous] },
-          // Until here, the failed container shows the next command that the previous one may be retired.
-          { do: 'remove', containers: [container], why: 'rollback' },
-          { do: 'await plain', container: previous, mustBeHealthy },
-        ],
-        outcome: `The previous container of ${service} is running again.`,
+        operations: [{ do: 'remove', containers: [container], why: 'rollback' }],
+        outcome: `The next deploy runs ${service} again.`,
       },
     }),
+    ...(previous &&
+      !previous.isFinished && {
+        rollback: {
+          operations: [
+            { do: 'retire', containers: [container, ...others] },
+            { do: 'start', create: [], start: [previous] },
+            // Until here, the failed container shows the next command that the previous one may be retired.
+            { do: 'remove', containers: [container], why: 'rollback' },
+            { do: 'await plain', container: previous, mustBeHealthy },
+          ],
+          outcome: `The previous container of ${service} is running again.`,
+        },
+      }),
   };
   return current ? [step] : [{ operations: createAhead(starting) }, step];
 }

@@ -9,10 +9,16 @@ import { safeOrder } from '../model/safe-order.ts';
 import { removeIdleStandIn, replaceInPlace } from './balancers.ts';
 import { type Batch, inBatches, RESTARTED, withCanary } from './batches.ts';
 import { countOf, type ServiceChange } from './changes.ts';
+import type { Planning } from './planning.ts';
 import { replacement } from './replacement.ts';
-import type { Planning } from './services.ts';
 import { announced, call, type Step } from './steps.ts';
 import { containersOf, type Strategy, serviceKeys } from './workload.ts';
+
+export function planRestart(planning: Planning): Step[] {
+  if (!planning.desired.restart) return [];
+  const { containers, dependents = [], strategy } = planning.desired.restart;
+  return [containers, dependents].flatMap((each) => restartSteps(each, strategy, planning));
+}
 
 /**
  * Replaces nodes by copies of themselves. Unlike a restart in place, that keeps a service with a single node available,
@@ -20,9 +26,11 @@ import { containersOf, type Strategy, serviceKeys } from './workload.ts';
  *
  * @throws CliError `NOT_READY` if an interrupted deploy has left two releases in a node's slot
  */
-export function planRestart({ desired, observed, scheduler, names, watchMs }: Planning): Step[] {
-  if (!desired.restart) return [];
-  const { containers, strategy } = desired.restart;
+export function restartSteps(
+  containers: readonly FoundContainer[],
+  strategy: Strategy,
+  { observed, scheduler, names, watchMs }: Planning,
+): Step[] {
   const scheduled = containers.filter((each) => scheduler?.owns(each));
   const own = containers.filter((each) => !scheduled.includes(each));
   const rolling = serviceKeys(own.filter(isScalable)).flatMap((key) => {

@@ -4,7 +4,6 @@ import { forgetService } from '../execute/forget-service.ts';
 import { runHook } from '../execute/job.ts';
 import { disconnectApps } from '../execute/networks.ts';
 import { liveBalancers } from '../model/container.ts';
-import type { Names } from '../model/names.ts';
 import { servesNames } from '../model/service-names.ts';
 import { untilAllReady } from '../readiness/wait.ts';
 import { planBalancers } from './balancers.ts';
@@ -12,23 +11,15 @@ import { asOneBatch, canShare } from './batches.ts';
 import type { ServiceChange } from './changes.ts';
 import type { DesiredApp } from './desired.ts';
 import { planNodes } from './nodes.ts';
-import type { Observed } from './observe.ts';
 import { planPlain } from './plain.ts';
+import type { Planning } from './planning.ts';
 import { replacement } from './replacement.ts';
-import type { Scheduler } from './scheduler.ts';
+import { restartSteps } from './restart.ts';
 import { type ChangeStage, planStages, type Stage } from './stages.ts';
 import { announced, call, namesOf, type Part, removal, type Step, startedBy } from './steps.ts';
 import { blocks, routeHolders } from './succession.ts';
+import { type Branch, inTurns, splitStage } from './turns.ts';
 import { containersOf, isSameService, type ServiceKey, type Workload } from './workload.ts';
-
-/** What all parts of one plan share. */
-export interface Planning {
-  readonly desired: DesiredApp;
-  readonly observed: Observed;
-  readonly scheduler: Scheduler | undefined;
-  readonly watchMs: number;
-  readonly names: Names;
-}
 
 export function planServices(changes: readonly ServiceChange[], planning: Planning): Step[] {
   const { desired, observed } = planning;
@@ -46,8 +37,9 @@ export function planServices(changes: readonly ServiceChange[], planning: Planni
       ];
 
   let unchanged = observed.containers;
-  const steps = stages.flatMap((stage): Step[] => {
-    if ('hookOf' in stage) return [hookStep(stage.hookOf)];
+  const branches = stages.flatMap((stage, group): Branch[] => {
+    if ('hookOf' in stage)
+      return [{ steps: [hookStep(stage.hookOf)], workloads: [stage.hookOf], isJob: true }];
     const blocking = [...removals].filter(
       (key) =>
         stage.workloads.some((each) => blocks(containersOf(key, observed.containers), each)) &&
@@ -58,12 +50,18 @@ export function planServices(changes: readonly ServiceChange[], planning: Planni
       whole && routeHolders(each, unchanged).length > 0 ? [each.service] : [],
     );
     unchanged = unchanged.filter((each) => !stage.workloads.some(({ service }) => service === each.service));
-    return [...making, ...planStage(stage, changes, planning).map((step) => ({ ...step, awaitingRoutes }))];
+    const parts = splitStage(stage, observed.containers).map((part) => ({
+      steps: planStage(part, changes, planning).map((step) => ({ ...step, awaitingRoutes })),
+      workloads: part.workloads,
+      isJob: part.workloads.some(({ spec }) => spec.isJob),
+      ...(part.workloads[0]?.role === 'plain' && { group }),
+    }));
+    return [{ steps: making, workloads: [] }, ...parts];
   });
+  const steps = inTurns(branches, workloads, observed.containers);
   return [...steps, ...[...removals].flatMap((each) => removeService(each, 'service removed', planning))];
 }
 
-/** Plain containers are ready before any node changes. */
 function planStage(stage: ChangeStage, changes: readonly ServiceChange[], planning: Planning): Step[] {
   const { desired, observed, scheduler, names, watchMs } = planning;
   const changesOf = (keys: readonly ServiceKey[]) =>
@@ -71,9 +69,18 @@ function planStage(stage: ChangeStage, changes: readonly ServiceChange[], planni
   const own = (key: ServiceKey) =>
     containersOf(key, observed.containers).filter((each) => !scheduler?.owns(each));
 
-  const plain = stage.workloads.filter(({ role }) => role === 'plain');
+  const restarted = stage.workloads.filter((each) => changesOf([each])[0]?.action === 'restart');
+  const restarts = restarted.flatMap((each) => {
+    const steps = restartSteps(containersOf(each, observed.containers), each.strategy ?? {}, planning);
+    return announced(
+      changesOf([each]),
+      steps.map((step) => ({ ...step, changes: [] })),
+    );
+  });
+  const changed = stage.workloads.filter((each) => !restarted.includes(each));
+  const plain = changed.filter(({ role }) => role === 'plain');
   const branches = plain.map((each) => planPlain(each, own(each), names, mustBeHealthy(each, desired)));
-  const nodes = stage.workloads.filter(({ role }) => role === 'backend');
+  const nodes = changed.filter(({ role }) => role === 'backend');
   const scheduled = nodes.filter((each) => scheduler?.takes(each));
   const local = nodes.filter((each) => !scheduled.includes(each));
   const balancers =
@@ -100,6 +107,7 @@ function planStage(stage: ChangeStage, changes: readonly ServiceChange[], planni
     ...local.flatMap(({ service }) => scheduler?.remove(service) ?? []),
     ...(scheduled.length > 0 ? (scheduler?.update(scheduled) ?? []) : []),
     ...removal(scheduled.flatMap(own), 'replaced by tasks'),
+    ...restarts,
   ];
   // Nodes that already exist may not be ready.
   const isResumed = desired.whole && changesOf(stage.workloads).some(({ action }) => action === 'start');

@@ -3,6 +3,7 @@
 import type { StepContext } from '../execute/step-context.ts';
 import type { DesiredContainer, FoundContainer } from '../model/container.ts';
 import type { Text } from '../model/message.ts';
+import type { PlainExpectation } from '../readiness/plain.ts';
 import type { Change } from './changes.ts';
 
 /** Operations that succeed or are rolled back together. */
@@ -42,6 +43,16 @@ export interface Starting {
   readonly start: readonly FoundContainer[];
 }
 
+/** When a branch may begin. The numbers are the indexes of other branches. */
+export interface Turn {
+  /** These must have succeeded. */
+  readonly after: readonly number[];
+  /** These must have begun. */
+  readonly afterStart: readonly number[];
+  /** It may run alongside these. Any other branch must be over, or stuck on containers that do not become ready. */
+  readonly alongside: readonly number[];
+}
+
 export type Operation =
   /** Creates containers ahead of their `start`, or as placeholders. */
   | { readonly do: 'create'; readonly containers: readonly DesiredContainer[] }
@@ -56,7 +67,8 @@ export type Operation =
       /** Also waits for the nodes that served before a balancer or a sidecar was replaced. */
       readonly withServing?: true;
     }
-  | { readonly do: 'await plain'; readonly container: ContainerRef; readonly mustBeHealthy: boolean }
+  /** Waits until a plain container is ready, or has finished. */
+  | ({ readonly do: 'await plain'; readonly container: ContainerRef } & PlainExpectation)
   /** Waits until new nodes have been ready for `forMs`, and judges all new nodes of the step by their responses. */
   | {
       readonly do: 'verify';
@@ -96,8 +108,12 @@ export type Operation =
       /** Skips the operation if any of these is drained or stopped. */
       readonly unlessDisplaced?: readonly FoundContainer[];
     }
-  /** Runs lists of steps concurrently. */
-  | { readonly do: 'together'; readonly branches: readonly (readonly Step[])[] }
+  /** Runs lists of steps concurrently, or as their `turns` allow. */
+  | {
+      readonly do: 'together';
+      readonly branches: readonly (readonly Step[])[];
+      readonly turns?: readonly Turn[];
+    }
   /** Anything else, such as a job, a network, or a driver's update of a service. */
   | { readonly do: 'call'; readonly name: string; readonly run: (context: StepContext) => Promise<unknown> };
 

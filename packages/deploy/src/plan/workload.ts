@@ -6,6 +6,8 @@ import type { Order } from '../model/order.ts';
 export interface Dependency {
   readonly service: string;
   readonly mustBeHealthy: boolean;
+  /** The dependent restarts after this service has been replaced or restarted. */
+  readonly restarts?: true;
 }
 
 /** The desired state of one service of an app: nodes, or a plain container. */

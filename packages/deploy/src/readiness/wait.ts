@@ -87,9 +87,11 @@ export async function untilReady(
     const ended = await Promise.all(awaited.map((each) => exits.check(each, own.get(each.node))));
     for (const [index, container] of awaited.entries()) {
       const { node, role } = container;
+      const isExcused = !served.has(node) && context.turn?.isEarly();
+      if (isExcused) exits.ignorePast(container);
       const fault = findFault(
         own.get(node),
-        ended[index] ?? [],
+        isExcused ? [] : (ended[index] ?? []),
         verification !== undefined && served.has(node),
       );
       if (fault) {
@@ -103,6 +105,7 @@ export async function untilReady(
       const how = role === 'balancer' || isWorker ? 'ready' : 'in rotation';
       progress.done(displayName(container), how);
     }
+    if (nodes.length > 0) context.turn?.report(nodes.some((node) => !served.has(node)));
     const times = verification?.times.record(all, missing);
     const workers = nodes.filter((node) => workerState(own.get(node)) !== undefined);
     const leftMs = Math.max(

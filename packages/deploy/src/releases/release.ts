@@ -72,7 +72,15 @@ export const releaseFile: v.GenericSchema<string, Release> = v.pipe(
         role: v.picklist(['backend', 'plain']),
         count: v.number(),
         spec: specSchema,
-        dependsOn: v.exactOptional(v.array(v.object({ service: v.string(), mustBeHealthy: v.boolean() }))),
+        dependsOn: v.exactOptional(
+          v.array(
+            v.object({
+              service: v.string(),
+              mustBeHealthy: v.boolean(),
+              restarts: v.exactOptional(v.literal(true)),
+            }),
+          ),
+        ),
         image: v.exactOptional(v.string()),
       }),
     ),

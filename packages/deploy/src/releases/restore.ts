@@ -1,6 +1,7 @@
 /** Plans the return of a cluster to a release. */
 
 import type { Cluster } from '../cluster/cluster.ts';
+import { finishedIds } from '../cluster/finished.ts';
 import { halfReplaced } from '../cluster/overview/unfinished.ts';
 import { pendingRelease } from '../cluster/pending.ts';
 import type { FoundContainer } from '../model/container.ts';
@@ -43,7 +44,10 @@ export async function planRestoration(
   cluster: Cluster,
   counts: readonly FoundContainer[] = serviceContainers(cluster),
 ): Promise<Restoration> {
-  const containers = releasedContainers(serviceContainers(cluster));
+  const finished = await finishedServices(cluster);
+  const isLasting = ({ service, role }: Pick<FoundContainer, 'service' | 'role'>) =>
+    !finished.some((each) => each.service === service && each.role === role);
+  const containers = releasedContainers(serviceContainers(cluster)).filter(isLasting);
   // A successor that never started has written nothing.
   const stateful = containers.filter(
     ({ role, state, mounts }) =>
@@ -51,7 +55,7 @@ export async function planRestoration(
   );
   const kept = new Set(stateful);
   const workloads: Workload[] = [];
-  for (const released of release.services) {
+  for (const released of release.services.filter(isLasting)) {
     const holders = stateful.filter((container) => holdsDataOf(container, released));
     const isSameImage = await Promise.all(holders.map((each) => runsReleasedImage(each, released, cluster)));
     if (isSameImage.includes(false)) continue;
@@ -89,9 +93,20 @@ export async function planRestoration(
   };
 }
 
+/** Like a job, these do not run in a rollback: an earlier migration may reject the newer schema. */
+async function finishedServices(cluster: Cluster): Promise<ServiceKey[]> {
+  const containers = serviceContainers(cluster);
+  const ids = await finishedIds(containers, cluster.engine);
+  for (const { id } of halfReplaced(cluster)) ids.delete(id);
+  return serviceKeys(containers).filter((key) =>
+    containersOf(key, containers).every(({ id }) => ids.has(id)),
+  );
+}
+
 /** The release that is being replaced may be why a database is unhealthy, so a rollback does not wait for that. */
 function awaitingOnlyChanges(workload: Workload, changes: readonly ServiceChange[]): Workload {
-  const dependsOn = workload.dependsOn.map(({ service, mustBeHealthy }) => ({
+  const dependsOn = workload.dependsOn.map(({ service, mustBeHealthy, ...rest }) => ({
+    ...rest,
     service,
     mustBeHealthy: mustBeHealthy && changes.some((each) => each.service === service && isDeployed(each)),
   }));

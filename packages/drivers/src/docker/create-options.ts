@@ -37,7 +37,7 @@ export function createOptions(cluster: string, container: DesiredContainer, defa
     ...ports.volumes,
   ];
   const { Volumes, Binds, Tmpfs } = mounts(volumes, spec, defaults.writableDirectories);
-  const plain = container.role === 'plain' ? plainOptions(spec) : undefined;
+  const plain = container.role === 'plain' ? plainOptions(container) : undefined;
   const hasApp = container.role === 'backend' && !spec.app;
   const Hostname = hostnameOf(container);
   const variables = {

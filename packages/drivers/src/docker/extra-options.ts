@@ -1,5 +1,5 @@
 /** The Engine API's options for the settings that only a Compose file has. */
-import { type ExtraSettings, healthOptions, restartPolicyOf, type Spec } from '@rollcall/deploy';
+import { type DesiredContainer, type ExtraSettings, healthOptions, restartPolicyOf } from '@rollcall/deploy';
 import { restartPolicyOptions } from './restart-policy.ts';
 
 /** Docker's CLI translates this security option; the engine rejects it. */
@@ -37,7 +37,8 @@ export function extraHostOptions(extras: ExtraSettings = {}) {
 }
 
 /** The options in which a plain container differs from a node. */
-export function plainOptions({ command, entrypoint, extras = {} }: Spec) {
+export function plainOptions({ spec, finishing, watchedCommand }: DesiredContainer) {
+  const { command, entrypoint, extras = {} } = spec;
   const { ports = [], tty, stdinOpen = false, init, stopSignal, stopSeconds = 10 } = extras;
   const bindings = (target: string) =>
     ports
@@ -47,6 +48,7 @@ export function plainOptions({ command, entrypoint, extras = {} }: Spec) {
     options: {
       ...(entrypoint !== undefined && { Entrypoint: [entrypoint] }),
       ...(command && { Cmd: [...command] }),
+      ...(watchedCommand && { Entrypoint: [...watchedCommand], Cmd: [] }),
       ...(tty && { Tty: true, OpenStdin: stdinOpen }),
       ExposedPorts: Object.fromEntries(ports.map(({ target }) => [target, {}])),
       ...(stopSignal !== undefined && { StopSignal: stopSignal }),
@@ -54,7 +56,7 @@ export function plainOptions({ command, entrypoint, extras = {} }: Spec) {
     },
     hostOptions: {
       PortBindings: Object.fromEntries(ports.map(({ target }) => [target, bindings(target)])),
-      RestartPolicy: restartPolicyOptions(restartPolicyOf(extras)),
+      RestartPolicy: restartPolicyOptions(restartPolicyOf(extras, finishing)),
       ...(init && { Init: true }),
     },
   };

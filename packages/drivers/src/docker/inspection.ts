@@ -12,6 +12,7 @@ import {
   ONE_OFF_LABEL,
 } from '@rollcall/deploy';
 import type Dockerode from 'dockerode';
+import { restartPolicyText } from './restart-policy.ts';
 
 type Inspected = Dockerode.ContainerInspectInfo;
 
@@ -36,7 +37,7 @@ export function asContainer(summary: Dockerode.ContainerInfo): EngineContainer {
   };
 }
 
-export function asLife({ Created, State, RestartCount }: Inspected): ContainerLife {
+export function asLife({ Created, State, RestartCount, HostConfig }: Inspected): ContainerLife {
   return {
     state: State.Status as ContainerState,
     createdAt: new Date(Created),
@@ -44,6 +45,7 @@ export function asLife({ Created, State, RestartCount }: Inspected): ContainerLi
     outOfMemory: State.OOMKilled,
     ...(State.Error && { startError: State.Error }),
     restarts: RestartCount,
+    restartPolicy: restartPolicyText(HostConfig.RestartPolicy),
     startedAt: asDate(State.StartedAt),
     endedAt: asDate(State.FinishedAt),
   };

@@ -1,4 +1,5 @@
 import type { Container } from '@rollcall/docker';
+import type Dockerode from 'dockerode';
 
 export function restartPolicyOptions(policy: string) {
   const [Name = '', retries = 0] = policy.split(':');
@@ -7,8 +8,14 @@ export function restartPolicyOptions(policy: string) {
 
 /** @returns the previous policy */
 export async function updateRestartPolicy(container: Container, policy: string): Promise<string> {
-  const { Name, MaximumRetryCount } = (await container.inspect()).HostConfig.RestartPolicy ?? {};
-  const previous = `${Name || 'no'}${MaximumRetryCount ? `:${MaximumRetryCount}` : ''}`;
+  const previous = restartPolicyText((await container.inspect()).HostConfig.RestartPolicy);
   if (previous !== policy) await container.update({ RestartPolicy: restartPolicyOptions(policy) });
   return previous;
+}
+
+export function restartPolicyText({
+  Name,
+  MaximumRetryCount,
+}: Partial<Dockerode.HostRestartPolicy> = {}): string {
+  return MaximumRetryCount ? `${Name}:${MaximumRetryCount}` : Name || 'no';
 }

@@ -47,6 +47,7 @@ export async function untilConverged(
     if (superseded)
       throw new CliError('NODE_DOWN', `another program has changed the service ${superseded.spec.Name}`);
     const fresh = all.flatMap((each) => each.fresh);
+    context.turn?.report(fresh.some(({ Status }) => Status.State === 'starting'));
     await check?.(fresh.filter((task) => stateOf(task) === 'running'));
     const pending = all.filter(({ isDone }) => !isDone);
     if (pending.length === 0) return true;

@@ -1,18 +1,17 @@
 import * as v from 'valibot';
 import type { ContainerLife, Engine } from '../../engine/engine.ts';
 import { type FoundContainer, isLive, isPlaceholder } from '../../model/container.ts';
+import { STOPPED_EXIT_CODE } from '../../model/finishing.ts';
 import { commandLine, msg, type Text } from '../../model/message.ts';
 import { servesNames } from '../../model/service-names.ts';
 import { DEFAULT_SERVICE, serviceFlag } from '../../model/service-variables.ts';
 import { exitsText, readAllExits, timesText } from '../exits.ts';
+import { hasFinished } from '../finished.ts';
 import type { ReadStatus } from '../node-status.ts';
 import { outOfMemoryNotes } from '../out-of-memory.ts';
 
 /** An out-of-memory kill remains a problem for a day, even if the app was restarted at once. */
 const OUT_OF_MEMORY_SHOWN_MS = 86_400_000;
-
-/** Many programs exit with this code after the SIGTERM of `docker stop`. */
-const SIGTERM_EXIT_CODE = 143;
 
 /**
  * Describes what is known to be wrong with a container.
@@ -53,9 +52,8 @@ export async function describeProblem(
 
 /** A plain container reports no status, so it only has a problem while it is not running. */
 function plainProblem(container: FoundContainer, life: ContainerLife): Text | undefined {
-  const { state, exitCode } = life;
-  const isCompleted = container.spec?.isJob && state === 'exited' && exitCode === 0;
-  if (state === 'running' || isCompleted) return undefined;
+  const { state } = life;
+  if (state === 'running' || hasFinished(container, life)) return undefined;
   if (state === 'restarting') return endText(life);
   return (
     notStartedText(container, life) ?? msg`${endText(life)}; start it with \`${startCommand(container)}\``
@@ -69,7 +67,7 @@ function notStartedText(container: FoundContainer, life: ContainerLife): Text | 
   // A restart policy does not retry a failed start, such as on an overlay network that is not available yet.
   if (life.startError) return msg`Docker could not start it: ${life.startError}; retry with \`${command}\``;
   if (state === 'created') return msg`it was never started; start it with \`${command}\``;
-  const isClean = life.exitCode === 0 || (role === 'plain' && life.exitCode === SIGTERM_EXIT_CODE);
+  const isClean = life.exitCode === 0 || (role === 'plain' && life.exitCode === STOPPED_EXIT_CODE);
   if (isClean && life.state === 'exited') return msg`it was stopped; start it with \`${command}\``;
   return undefined;
 }
