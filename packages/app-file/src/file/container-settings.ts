@@ -130,7 +130,7 @@ export function plainSettings(keys: PlainKeys, isJob: boolean): ExtraSettings {
       address: host_ip,
       hostPort: published,
     })),
-    restartPolicy: isJob ? 'no' : keys.restart,
+    restartPolicy: isJob ? 'no' : restartPolicy(keys),
     init: keys.init,
     postStart: hookSettings(keys.post_start),
     preStop: hookSettings(keys.pre_stop),
