@@ -35,11 +35,12 @@ services:
       port: none
 
   db:
-    image: postgres:17
+    image: postgres:18
     environment:
       POSTGRES_PASSWORD: ${DB_PASSWORD}
     volumes:
-      - db:/var/lib/postgresql/data
+      # Before version 18, the path is /var/lib/postgresql/data.
+      - db:/var/lib/postgresql
     healthcheck:
       test: [CMD, pg_isready, --host=127.0.0.1]
 
