@@ -10,11 +10,13 @@ import {
   DUAL_STACK,
   type Engine,
   type FoundContainer,
+  type Published,
   regularBalancers,
   SERVICE_NAMES_LABEL,
   type Spec,
   serverName,
   servesNames,
+  statsAddress,
   tcpPortsOf,
   UNRESOLVED,
   volumeSource,
@@ -34,6 +36,7 @@ import {
 } from '@rollcall/drivers';
 import type { App } from './file/app.ts';
 import { EXTENSION } from './file/extension.ts';
+import type { Problem } from './file/problems.ts';
 import type { Project } from './file/project.ts';
 import { balancerVolumes, DEFAULT_BALANCER_IMAGE, withConnectivity } from './settings/balancers.ts';
 
@@ -71,26 +74,10 @@ export async function balancerSpecs(
 ): Promise<Spec[]> {
   const keys = app.cluster;
   const { 'balancer-image': image = DEFAULT_BALANCER_IMAGE, 'balancer-env': env = {} } = keys;
-  const isSingleHost = !multiHostRules(keys);
-  const defaults = serverName(keys.host) === undefined && isSingleHost ? undefined : SERVER_DEFAULTS;
-  const routes = app.services.flatMap(({ spec }) => spec.routes ?? []);
   // Services that were added with `rollcall up` keep their published ports.
   const others = containers.flatMap(({ spec }) => (spec?.isFromFile ? [] : (spec?.routes ?? [])));
   const published = containers.flatMap(({ spec }) => Object.keys(spec?.published?.tcp ?? {}).map(Number));
-  const httpsPort = keys.https ? 443 : undefined;
-  const options = {
-    bind: (isSingleHost && keys.bind) || defaults?.bind,
-    'stats-bind': keys['stats-bind'],
-    http: keys.http ?? defaults?.http,
-    https: keys.https,
-    'https-port': keys['https-port'],
-    stats: keys.stats,
-    // An sni: route may share the port of HTTPS, which is published anyway.
-    publish: [...tcpPortsOf(routes), ...tcpPortsOf(others).filter((port) => published.includes(port))].filter(
-      (port) => port !== httpsPort,
-    ),
-  };
-  const first = firstBalancerPorts(options, routes, []);
+  const first = firstPorts(app, tcpPortsOf(others).filter((port) => published.includes(port)));
   const userOf = portUser(engine, all, name);
   const volumes = mountedVolumes(keys['balancer-volume'] ?? [], project);
   const found = regularBalancers(containers);
@@ -106,6 +93,50 @@ export async function balancerSpecs(
     const advice = `Free the port, or set another one under ${EXTENSION}: http, https-port, stats or route.`;
     throw new CliError(error.code, error.message.replaceAll('--', ''), { advice, cause: error });
   }
+}
+
+/** @param kept TCP ports to publish besides those of the app's routes */
+function firstPorts(app: App, kept: readonly number[]): Published {
+  const keys = app.cluster;
+  const isSingleHost = !multiHostRules(keys);
+  const defaults = serverName(keys.host) === undefined && isSingleHost ? undefined : SERVER_DEFAULTS;
+  const routes = app.services.flatMap(({ spec }) => spec.routes ?? []);
+  const httpsPort = keys.https ? 443 : undefined;
+  const options = {
+    bind: (isSingleHost && keys.bind) || defaults?.bind,
+    'stats-bind': keys['stats-bind'],
+    http: keys.http ?? defaults?.http,
+    https: keys.https,
+    'https-port': keys['https-port'],
+    stats: keys.stats,
+    // An sni: route may share the port of HTTPS, which is published anyway.
+    publish: [...tcpPortsOf(routes), ...kept].filter(
+      (port) => port !== httpsPort,
+    ),
+  };
+  return firstBalancerPorts(options, routes, []);
+}
+
+/** Finds the ports that both a plain container and the balancer publish. The engine would report them mid-deploy. */
+export function portConflicts(app: App): Problem[] {
+  const first = firstPorts(app, []);
+  const { bind, http, https, stats, tcp = {} } = first;
+  const wanted = [
+    { key: 'http', port: http, on: bind },
+    { key: 'https-port', port: https, on: bind },
+    { key: 'stats', port: stats, on: statsAddress(first) },
+    ...Object.values(tcp).map((port) => ({ key: 'route', port, on: bind })),
+  ];
+  const covers = (one: string, other: string) =>
+    ['', DUAL_STACK, other, other.includes(':') ? '::' : '0.0.0.0'].includes(one);
+  return app.services.flatMap(({ service, spec, count }) =>
+    (spec.extras?.ports ?? []).flatMap(({ target, address, hostPort }) => {
+      const other = wanted.find(({ port, on }) => String(port) === hostPort && (covers(on, address) || covers(address, on)));
+      if (!other || count === 0 || !target.endsWith('/tcp')) return [];
+      const reason = `has ${hostPort}, which the balancer publishes too: change it, or ${EXTENSION}.${other.key}`;
+      return [{ path: ['services', service, 'ports'], reason }];
+    }),
+  );
 }
 
 function mountedVolumes(given: readonly string[], project: Project): Pick<Spec, 'volumes'> {

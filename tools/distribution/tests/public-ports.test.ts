@@ -88,8 +88,9 @@ async function expectOnlyTheRoute({ server, allowed, denied }: typeof IPV4): Pro
 
 it('init reports a public port in a file that it does not edit', async () => {
   const directory = await stage.directory();
-  await writeFile(join(directory, 'db.yaml'), 'services: { db: { image: postgres, ports: [5432] } }');
-  await writeFile(join(directory, 'compose.yaml'), `${FILE}include: [db.yaml]`);
+  const outside = join(await stage.directory(), 'db.yaml');
+  await writeFile(outside, 'services: { db: { image: postgres, ports: [5432] } }');
+  await writeFile(join(directory, 'compose.yaml'), `${FILE}include: [${outside}]`);
   const output = await host.rollcall(
     'init',
     '--file',

@@ -95,7 +95,7 @@ function chooseMain(
   const isWanted = (given.route ?? given.port) !== undefined;
   const guess = guessMain(apps, isForServer && !named && nodes.length === 0);
   if (guess && guess !== named && !guess.isNode) {
-    const reason = named ? whyInFront(guess) : whyUnrouted(guess, all, isWanted);
+    const reason = named ? whyInFront(guess) : whyUnrouted(guess, all, given);
     const isReplaced = named ? given.route !== undefined : nodes.length > 0 && reason === UNKNOWN_PORT;
     if (reason && !isReplaced) return { main: named, front: guess, reason };
   }
@@ -106,24 +106,22 @@ function chooseMain(
   });
 }
 
-/**
- * Why the main service does not get the route.
- *
- * @param isWanted the command line has a route or a port for it, which settles mere doubts
- */
-function whyUnrouted(service: Service, all: readonly Service[], isWanted: boolean): string | undefined {
+/** Why the main service does not get the route. A route or a port on the command line settles mere doubts. */
+function whyUnrouted(service: Service, all: readonly Service[], { route, port }: MainService): string | undefined {
+  const isWanted = (route ?? port) !== undefined;
   const { mappings, build } = service;
   const hasPort443 = mappings.some(({ published }) => published === '443');
   const inFront = isProxy(service) || hasPort443 || !(isWanted || build) ? whyInFront(service) : undefined;
   const certain = inFront ?? (service['x-rollcall'] ? 'it has x-rollcall.plain' : whyPlain(service, all));
-  if (certain || isWanted) return certain;
+  if (certain || port !== undefined || /^(tcp|tls|sni):/.test(route ?? '')) return certain;
+  if (mappings.length === 0 && isWanted) return undefined;
   if (mappings.length === 0)
     return whyNotBehind(service, all) ?? (knownPort(service, all) ? undefined : UNKNOWN_PORT);
   const main = mainMapping(service);
   if (!main || !mayBeHttp(main)) return 'it does not seem to serve HTTP';
   // The further ports of the project's own code are usually for development.
   const hasMore = !build && mappings.some(({ target }) => target !== main.target && !DEBUG_PORT.test(target));
-  return hasMore ? 'it publishes several ports, and a route leads to one' : undefined;
+  return hasMore && !isWanted ? 'it publishes several ports, and a route leads to one' : undefined;
 }
 
 /** Why a service does not run behind the balancers. */

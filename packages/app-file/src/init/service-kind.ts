@@ -20,7 +20,7 @@ const PLAIN_KEYS = [
 /** Completes "it stays a plain container, because …"; undefined if nothing speaks against nodes. */
 export function whyPlain(service: Service, all: readonly Service[]): string | undefined {
   const { name, baseImage, mappings } = service;
-  const key = PLAIN_KEYS.find((each) => service[each]);
+  const key = PLAIN_KEYS.find((each) => service[each] && service[each] !== 'bridge');
   const user = all.find((each) => each.isEnabled && sharedContainers(each).includes(name));
   const onHost = all.find((each) => each.isEnabled && each['network_mode'] === 'host' && isProxy(each));
   if (key) return `it has ${key}`;
