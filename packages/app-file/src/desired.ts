@@ -2,11 +2,13 @@
 
 import {
   type Cluster,
+  type Copy,
   containersOf,
   DEFAULT_SERVICE,
   type Deployed,
   type DesiredApp,
   type DesiredContainer,
+  type FileOwner,
   type FoundContainer,
   isSameService,
   type MultiHostRules,
@@ -31,6 +33,8 @@ import { balancerSpecs, desiredAppBalancers } from './balancers.ts';
 import { EXTENSION } from './file/extension.ts';
 import type { Problem } from './file/problems.ts';
 import type { PreparedImage } from './images/images.ts';
+import { withCopies } from './mounts/copies.ts';
+import { dataPaths } from './mounts/find-data.ts';
 import type { LoadedApp } from './read-app.ts';
 import { fileRecord } from './record.ts';
 import { withServiceNames } from './service-names.ts';
@@ -105,16 +109,19 @@ export async function desiredApp(
     volumes: app.volumes.filter(({ isExternal }) => !isExternal),
     record: fileRecord(loaded, { next, workloads: targets, balancers: desired }, { cluster, history }, host),
     secrets: completed.secrets,
+    copies: completed.copies,
+    dataPaths: dataPaths(loaded.missingData, (service) => fileOwner(service, loaded, images)),
     others: unlisted.filter((key) => !obsolete.includes(key)).map(({ service }) => service),
   };
 }
 
 /** @returns the specs in the order of the services */
 async function completeSpecs(
-  { app, project, contents }: LoadedApp,
+  loaded: LoadedApp,
   images: ReadonlyMap<string, PreparedImage>,
   cluster: Cluster,
-): Promise<{ specs: Spec[]; secrets: SecretTexts }> {
+): Promise<{ specs: Spec[]; secrets: SecretTexts; copies: Copy[] }> {
+  const { app, project, contents, configs } = loaded;
   const completing = app.services.map(async (each) => {
     const { service } = each;
     const own = containersOf(each, serviceContainers(cluster));
@@ -128,10 +135,21 @@ async function completeSpecs(
   });
   const completed = await Promise.all(completing);
   project.reject(completed.flatMap(({ problems }) => problems));
-  return {
-    specs: completed.map(({ spec }) => spec),
-    secrets: new Map(completed.flatMap(({ texts }) => [...texts])),
-  };
+  const secrets = new Map(completed.flatMap(({ texts }) => [...texts]));
+  const specs = completed.map(({ spec }) => spec);
+  const ownerOf = (service: string) => fileOwner(service, loaded, images);
+  return { ...withCopies(specs, { cluster: app.name, configs, secrets, ownerOf }), secrets };
+}
+
+/** Undefined for root. */
+function fileOwner(
+  service: string,
+  { app }: LoadedApp,
+  images: ReadonlyMap<string, PreparedImage>,
+): FileOwner | undefined {
+  const image = images.get(service);
+  const user = app.services.find((each) => each.service === service)?.spec.user || image?.config?.User;
+  return image && user && !/^(root|0)(:|$)/.test(user) ? { user, image: image.name } : undefined;
 }
 
 /** @param others the containers of services that the deploy leaves alone */

@@ -1,16 +1,14 @@
 /** Reads an app from its Compose project, with everything that is stored on this machine. */
 
-import { withSeccompProfiles } from './seccomp.ts';
 import { readFile } from 'node:fs/promises';
-import { posix, win32 } from 'node:path';
-import { type BuildRecord, type Progress, type Provenance, volumeSource } from '@rollcall/deploy';
-import * as v from 'valibot';
+import type { BuildRecord, Progress, Provenance } from '@rollcall/deploy';
 import type { Checkout } from './checkout.ts';
-import type { App, AppService, FileSource } from './file/app.ts';
+import type { App, FileSource } from './file/app.ts';
 import { compileApp } from './file/compile.ts';
-import { EXTENSION } from './file/extension.ts';
 import { invalidFile, type Problem } from './file/problems.ts';
 import type { Project } from './file/project.ts';
+import type { ConfigMount, DataMount } from './mounts/place.ts';
+import { withSeccompProfiles } from './seccomp.ts';
 
 /** The limit of Docker's own secrets and configs is 500 and 1000 KiB. */
 const FILE_BYTES_MAX = 1024 * 1024;
@@ -19,14 +17,18 @@ const FILE_BYTES_MAX = 1024 * 1024;
  * @param name overrides the project's name
  * @throws CliError `APP_FILE_INVALID`, `COMPOSE_FAILED`
  */
-export async function readApp(project: Project, name: string | undefined, progress: Progress): Promise<App> {
+export async function readApp(
+  project: Project,
+  name: string | undefined,
+  progress: Progress,
+): Promise<{ app: App; document: unknown }> {
   const { document, warnings } = await project.read([], name);
   // The obsolete `version` key is harmless, unlike a variable that is not set.
   for (const warning of warnings.filter((each) => !/`version` is obsolete/.test(each)))
     progress.warn(warning);
   const { app, problems } = compileApp(document);
   if (!app) throw invalidFile(project.describe(problems));
-  return await withSeccompProfiles(app, project);
+  return { app: await withSeccompProfiles(app, project), document };
 }
 
 /** The contents of each service's secrets and configs. */
@@ -72,55 +74,14 @@ async function readContent(source: FileSource, project: Project): Promise<Buffer
   }
 }
 
-const writtenMounts = v.object({
-  services: v.record(
-    v.string(),
-    v.object({
-      volumes: v.nullish(v.array(v.object({ type: v.string(), source: v.optional(v.string(), '') })), []),
-    }),
-  ),
-});
-
-/**
- * Rejects bind mounts of this machine's files for a remote engine, which would mount empty directories instead.
- *
- * @throws CliError `APP_FILE_INVALID`
- */
-export async function rejectLocalMounts(app: App, project: Project): Promise<void> {
-  project.reject(await localMountProblems(app, project));
-}
-
-export async function localMountProblems(app: App, project: Project): Promise<Problem[]> {
-  const isRelative = (source: string) =>
-    /^[.~]/.test(source) || (!posix.isAbsolute(source) && win32.isAbsolute(source));
-  const reason = (source: string) =>
-    `mounts ${source}, which is on this machine and not on the server. Copy it into the image, ` +
-    'or use configs, a named volume or an absolute path on the server';
-  const problems = (app.cluster['balancer-volume'] ?? [])
-    .flatMap((volume) => volumeSource(volume) ?? [])
-    .filter(isRelative)
-    .map((source): Problem => ({ path: [EXTENSION, 'balancer-volume'], reason: reason(source) }));
-  if (app.services.some(hasBindMount)) {
-    const { document } = await project.read(['--no-path-resolution'], app.name);
-    for (const [service, { volumes }] of Object.entries(v.parse(writtenMounts, document).services)) {
-      const local = volumes.filter(({ type, source }) => type === 'bind' && !posix.isAbsolute(source));
-      problems.push(
-        ...local.map(({ source }) => ({ path: ['services', service, 'volumes'], reason: reason(source) })),
-      );
-    }
-  }
-  return problems;
-}
-
-function hasBindMount({ spec }: AppService): boolean {
-  return Object.values(spec.volumes ?? {}).some((volume) => /[\\/]/.test(volumeSource(volume) ?? ''));
-}
-
 /** An app with everything that was read on this machine. */
 export interface LoadedApp {
   readonly app: App;
   readonly project: Project;
   readonly contents: FileContents;
+  readonly configs: readonly ConfigMount[];
+  /** The data that the engine's host does not have yet. */
+  readonly missingData: readonly DataMount[];
   readonly checkout: Checkout | undefined;
   readonly provenance: Provenance;
   readonly builds: readonly BuildRecord[];

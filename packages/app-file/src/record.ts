@@ -51,8 +51,11 @@ export function fileRecord(
       await history.setApp(record);
     },
     // Without a release, the containers stay, and the next run continues.
-    recover: async (failure) =>
-      history.current ? await fallBack(history.current, cluster, failure) : failure.error,
+    async recover(failure) {
+      const error = history.current ? await fallBack(history.current, cluster, failure) : failure.error;
+      await next.pruneCopies();
+      return error;
+    },
   };
 }
 

@@ -37,6 +37,7 @@ export {
   collectSecrets,
   type GivenSecrets,
   type SecretTexts,
+  secretAccess,
   secretPath,
   versionSecrets,
 } from './cluster/secrets.ts';
@@ -67,6 +68,7 @@ export {
   healthText,
   isOwnCheck,
 } from './engine/health-file.ts';
+export type { HostFiles } from './engine/host-files.ts';
 export type {
   EngineImage,
   ImageContent,
@@ -109,6 +111,16 @@ export {
   statsAddress,
   stopSeconds,
 } from './model/container.ts';
+export {
+  type Copy,
+  type CopyEntry,
+  copyVolume,
+  type DataPath,
+  type FileOwner,
+  isCopy,
+  isWritableCopy,
+  type MountedFiles,
+} from './model/copies.ts';
 export { DEFAULT_CLUSTER, MAX_NODES, READY_TIMEOUT_SECONDS, WATCH_SECONDS } from './model/defaults.ts';
 export { differences } from './model/differences.ts';
 export { containerEndpoints, type Endpoint, isNamedWorker, serviceEndpoints } from './model/endpoints.ts';
@@ -158,6 +170,7 @@ export {
   CERTIFICATE_STORE,
   HOLDER_SOCKETS,
   isAnonymous,
+  isBelow,
   isReadOnlyVolume,
   isRuntimeVolume,
   KEY_DIRECTORY,
@@ -267,6 +280,7 @@ export { type Provenance, type Release, type ReleasedFile, runsRelease } from '.
 export { defaultRelease } from './releases/restore.ts';
 export { runningImageId } from './releases/running-image.ts';
 export { asRelease, type Deployed, fallBack, rollbackTo } from './releases/transaction.ts';
+export { plannedMounts } from './risks/data.ts';
 export { downRisks } from './risks/down.ts';
 export { portRisks } from './risks/ports.ts';
 export { type Risk, riskyChanges } from './risks/risk.ts';

@@ -54,4 +54,5 @@ export {
 export { usableBind } from './ports/dual-stack.ts';
 export { portUser } from './ports/port-user.ts';
 export type { SwarmSettings } from './swarm/model.ts';
+export { fitsInSecrets } from './swarm/mounted-files.ts';
 export { VERSION } from './version.ts';

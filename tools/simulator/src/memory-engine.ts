@@ -1,5 +1,6 @@
 import {
   CliError,
+  copyVolume,
   type DesiredContainer,
   type Engine,
   entrypointOf,
@@ -28,6 +29,7 @@ export function memoryEngine(host: MemoryHost, nodes: MemoryNodes, link: Link): 
     ...linked<Engine>(link, containerEffects(host)),
     ...linked<Engine>(link, imageEffects(host)),
     volumes: linked(link, volumeEffects(host)),
+    hostFiles: linked(link, hostFileEffects(host)),
     host: 'memory://host',
     isLocal: false,
     exec: (id, command) =>
@@ -160,5 +162,17 @@ function volumeEffects(host: MemoryHost): Effects<Engine['volumes']> {
     readFiles: (name) => new Map(Object.entries(host.volumes.get(name) ?? {})),
     writeFiles: (name, files) => host.writeVolume(name, Object.fromEntries(files)),
     discard: (name) => void host.removeVolume(name),
+  };
+}
+
+/** The host has every path, and no container writes to a copy. */
+function hostFileEffects(host: MemoryHost): Effects<Engine['hostFiles']> {
+  return {
+    exists: () => true,
+    create: () => undefined,
+    upload: (_, { volume }) => host.writeVolume(volume, {}),
+    copies: (cluster) =>
+      [...host.volumes.keys()].filter((name) => name.startsWith(copyVolume(cluster, '', false))),
+    addedFile: () => undefined,
   };
 }

@@ -1,17 +1,15 @@
 /** Compiles one service of a Compose project. */
-import { resolveReferences } from './references.ts';
-import { posix } from 'node:path';
+
 import {
   CliError,
   type Environment,
   MAX_NODES,
   NO_PORT,
   type RunSettings,
-  SECRETS_DIRECTORY,
   serviceVariable,
 } from '@rollcall/deploy';
 import type * as v from 'valibot';
-import type { AppService, FileSource } from './app.ts';
+import type { AppService } from './app.ts';
 import { extraSettings, plainSettings, runSettings } from './container-settings.ts';
 import {
   EXTENSION,
@@ -30,6 +28,8 @@ import {
   plainKeys,
 } from './keys.ts';
 import { type Problem, parseValidKeys } from './problems.ts';
+import { resolveReferences } from './references.ts';
+import { fileSources } from './secret-files.ts';
 
 /** Records a problem with a key of the service. */
 type Reject = (key: string, reason: string) => void;
@@ -44,11 +44,7 @@ export interface CompiledService {
 }
 
 /** @param isJob another service waits for it to complete */
-export function compileService(
-  name: string,
-  project: ProjectKeys,
-  isJob: boolean,
-): CompiledService {
+export function compileService(name: string, project: ProjectKeys, isJob: boolean): CompiledService {
   const at = ['services', name];
   const { definition, problems } = resolveReferences(name, project.services ?? {});
   problems.push(...misspelledExtensions(definition, at));
@@ -101,7 +97,11 @@ function common(service: string, keys: CommonKeys, project: ProjectKeys, reject:
     dependsOn: Object.entries(dependencies)
       // An optional dependency is absent if its profile is not active.
       .filter(([name]) => Object.hasOwn(project.services ?? {}, name))
-      .map(([name, { condition, restart }]) => ({ service: name, mustBeHealthy: condition === 'service_healthy', ...(restart && { restarts: true as const }) })),
+      .map(([name, { condition, restart }]) => ({
+        service: name,
+        mustBeHealthy: condition === 'service_healthy',
+        ...(restart && { restarts: true as const }),
+      })),
     source: {
       service,
       image: keys.image,
@@ -111,7 +111,7 @@ function common(service: string, keys: CommonKeys, project: ProjectKeys, reject:
     },
     spec: { env, service, isFromFile: true, ...settings, extras: extraSettings(keys, project) },
     settings: [],
-    files: fileSources(keys, project, settings, reject),
+    files: fileSources(keys, project),
   };
 }
 
@@ -125,39 +125,15 @@ function checkedRunSettings(keys: CommonKeys, project: ProjectKeys, reject: Reje
   }
 }
 
-/** Secrets and configs are copied into a container before it starts, so that they also work on a remote engine. */
-function fileSources(
-  keys: CommonKeys,
-  project: ProjectKeys,
-  { volumes, tmpfs, readOnly }: RunSettings,
-  reject: Reject,
-): Map<string, FileSource> {
-  const sources = new Map<string, FileSource>();
-  const mounted = Object.keys({ ...volumes, ...tmpfs });
-  for (const kind of ['secrets', 'configs'] as const) {
-    for (const { source = '', target = source } of keys[kind] ?? []) {
-      const path = posix.resolve(kind === 'secrets' ? SECRETS_DIRECTORY : '/', target);
-      const isSecret = posix.dirname(path) === SECRETS_DIRECTORY;
-      const mount = mounted.find(
-        (each) => `${path}/`.startsWith(`${each}/`) && !(isSecret && each === '/run'),
-      );
-      if (mount !== undefined)
-        reject(kind, `cannot put ${source} inside the mount at ${mount}: choose another target`);
-      if (readOnly && !isSecret)
-        reject(kind, `cannot put ${source} outside ${SECRETS_DIRECTORY}, because of read_only`);
-      const { file, environment: variable, content = '' } = project[kind]?.[source] ?? {};
-      sources.set(
-        isSecret ? posix.basename(path) : path,
-        file ? { file } : variable ? { variable } : { content },
-      );
-    }
-  }
-  return sources;
-}
-
 function plainService(base: AppService, keys: PlainKeys, isJob: boolean, reject: Reject): AppService {
-  if (base.count > 1 && (hasStaticAddress(base) || keys.ports?.some(({ published = '' }) => /^[1-9]\d*$/.test(published)))) {
-    reject(keys.scale === undefined ? 'deploy.replicas' : 'scale', 'cannot exceed 1 with a fixed host port or address');
+  if (
+    base.count > 1 &&
+    (hasStaticAddress(base) || keys.ports?.some(({ published = '' }) => /^[1-9]\d*$/.test(published)))
+  ) {
+    reject(
+      keys.scale === undefined ? 'deploy.replicas' : 'scale',
+      'cannot exceed 1 with a fixed host port or address',
+    );
   }
   const extras = { ...base.spec.extras, ...plainSettings(keys, isJob) };
   return { ...base, spec: { ...base.spec, ...(isJob && { isJob }), extras } };

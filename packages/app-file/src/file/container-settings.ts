@@ -5,6 +5,7 @@ import { changedRunSettings } from '../settings/run-settings.ts';
 import { hostConfig } from './engine-keys.ts';
 import type { CommonKeys, PlainKeys, ProjectKeys } from './keys.ts';
 import { networkSettings } from './networks.ts';
+import { secretPermissions } from './secret-files.ts';
 import { withoutEmpty } from './values.ts';
 
 type Mount = NonNullable<CommonKeys['volumes']>[number];
@@ -111,6 +112,12 @@ export function extraSettings(keys: CommonKeys, project: ProjectKeys): ExtraSett
     pidsLimit: deploy?.resources?.limits?.pids ?? keys.pids_limit,
     memoryReservation: deploy?.resources?.reservations?.memory ?? keys.mem_reservation,
     externalVolumes: external,
+    subpaths: Object.fromEntries(
+      volumes.flatMap(({ target = '', volume }) =>
+        volume?.subpath ? [[mountPath(target), volume.subpath]] : [],
+      ),
+    ),
+    secretPermissions: secretPermissions(keys),
     hostname: keys.hostname,
     domainName: keys.domainname,
     stopSignal: keys.stop_signal,

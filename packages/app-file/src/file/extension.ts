@@ -11,6 +11,7 @@ import {
 } from '@rollcall/deploy';
 import type { SwarmSettings } from '@rollcall/drivers';
 import * as v from 'valibot';
+import { mountDecisions, serverDirectory } from '../mounts/decisions.ts';
 import type { Problem } from './problems.ts';
 import { boolean, integer, isMapping, mapping, mappingAt, port, scalar, text, texts } from './values.ts';
 
@@ -92,6 +93,8 @@ export const clusterExtension = mapping(
   {
     host: engineHost,
     protect: boolean,
+    directory: serverDirectory,
+    mounts: mountDecisions,
     swarm,
     https: boolean,
     http: port,

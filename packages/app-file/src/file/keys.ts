@@ -30,22 +30,32 @@ const volume = mapping({
   read_only: boolean,
   // It only affects old versions of Docker Desktop.
   consistency: text,
-  volume: mapping({ nocopy: boolean }),
+  volume: mapping({
+    nocopy: boolean,
+    subpath: scalar('must be a relative path inside the volume', (path) =>
+      /^\/|(^|\/)\.\.(\/|$)/.test(path) ? undefined : path,
+    ),
+  }),
   bind: mapping({
-    create_host_path: only(['true'], 'is not supported: remove it'),
+    create_host_path: boolean,
     propagation: text,
     selinux: text,
   }),
   tmpfs: mapping({ size: bytes, mode: integer(0, 0o7777) }),
 });
 
-const READABLE = 'is not supported: the file belongs to root, and everyone in the container can read it';
+/** Compose prints a mode in decimal, or in newer versions in octal with a leading zero. */
+const fileMode = scalar('must be a file mode, such as 0440', (given) => {
+  const mode = Number(given.replace(/^0(?=\d)/, '0o'));
+  return Number.isInteger(mode) && mode >= 0 && mode <= 0o7777 ? mode : undefined;
+});
+const ownerId = integer(0, 2 ** 21 - 1);
 const fileMount = mapping({
   source: text,
   target: text,
-  mode: only([String(0o444), '0444'], READABLE),
-  uid: only(['0'], READABLE),
-  gid: only(['0'], READABLE),
+  mode: fileMode,
+  uid: ownerId,
+  gid: ownerId,
 });
 
 /** A key that has no effect under `docker compose up` either. */
@@ -65,7 +75,13 @@ const serviceNetwork = mapping({
 });
 
 const hooks = v.array(
-  mapping({ command: texts, user: text, privileged: boolean, working_dir: text, environment: v.record(v.string(), v.nullable(text)) }),
+  mapping({
+    command: texts,
+    user: text,
+    privileged: boolean,
+    working_dir: text,
+    environment: v.record(v.string(), v.nullable(text)),
+  }),
 );
 
 const deploy = {
@@ -78,11 +94,19 @@ const deploy = {
   rollback_config: ignored,
   resources: mapping({
     limits: mapping({ memory: bytes, cpus, pids: integer(-1, 2 ** 31) }),
-    reservations: mapping({ memory: bytes, devices: deviceRequests, cpus: ignored, generic_resources: ignored }),
+    reservations: mapping({
+      memory: bytes,
+      devices: deviceRequests,
+      cpus: ignored,
+      generic_resources: ignored,
+    }),
   }),
   // On one host, Compose ignores `delay` and `window` too.
   restart_policy: mapping({
-    condition: only(['none', 'no', 'on-failure', 'any', 'always', 'unless-stopped'], 'must be none, on-failure or any'),
+    condition: only(
+      ['none', 'no', 'on-failure', 'any', 'always', 'unless-stopped'],
+      'must be none, on-failure or any',
+    ),
     max_attempts: integer(0, 999_999),
     delay: duration,
     window: duration,
@@ -96,7 +120,10 @@ const common = {
   build: v.record(v.string(), v.unknown()),
   platform: text,
   // A deploy is the only occasion to pull.
-  pull_policy: v.pipe(text, v.transform((policy) => (/^(refresh|daily|weekly|every_.+)$/.test(policy) ? 'always' : policy))),
+  pull_policy: v.pipe(
+    text,
+    v.transform((policy) => (/^(refresh|daily|weekly|every_.+)$/.test(policy) ? 'always' : policy)),
+  ),
   pull_refresh_after: ignored,
   command: texts,
   entrypoint: texts,
@@ -238,8 +265,20 @@ export const projectKeys = mapping({
   networks: v.record(
     v.string(),
     mapping({
-      name: text, external: boolean, driver: text, driver_opts: textsByName, labels: textsByName, internal: boolean, attachable: ignored, enable_ipv4: boolean, enable_ipv6: boolean,
-      ipam: mapping({ driver: text, options: textsByName, config: v.array(mapping({ subnet: text, ip_range: text, gateway: text, aux_addresses: textsByName })) }),
+      name: text,
+      external: boolean,
+      driver: text,
+      driver_opts: textsByName,
+      labels: textsByName,
+      internal: boolean,
+      attachable: ignored,
+      enable_ipv4: boolean,
+      enable_ipv6: boolean,
+      ipam: mapping({
+        driver: text,
+        options: textsByName,
+        config: v.array(mapping({ subnet: text, ip_range: text, gateway: text, aux_addresses: textsByName })),
+      }),
     }),
   ),
   secrets: fileDefinitions,

@@ -8,6 +8,7 @@ import { type DockerfileFacts, parseDockerfile } from './dockerfile.ts';
 const ENV_FILE = '.env';
 
 export interface BuildFacts extends DockerfileFacts {
+  readonly dockerignore: string;
   /** The path of a `.env` file that the build would copy into the image. */
   readonly leakedEnvFile: string | undefined;
 }
@@ -24,7 +25,7 @@ export async function readBuild(build: Build, directory: string): Promise<BuildF
     (await readIfPossible(join(context, '.dockerignore')));
   const envFile = join(context, ENV_FILE);
   const isLeaked = existsSync(envFile) && copiesEnvFile(facts.sources, ignored ?? '');
-  return { ...facts, leakedEnvFile: isLeaked ? envFile : undefined };
+  return { ...facts, dockerignore: ignored ?? '', leakedEnvFile: isLeaked ? envFile : undefined };
 }
 
 /** In a .dockerignore, the last matching line decides: https://docs.docker.com/build/concepts/context/ */

@@ -1,6 +1,21 @@
 /** Reads what `init` needs from a Dockerfile, without building it: https://docs.docker.com/reference/dockerfile/ */
 
+import { posix } from 'node:path';
+
+interface CopiedPath {
+  /** In the build context. */
+  readonly source: string;
+  /** It is relative if it depends on the base image's working directory. */
+  readonly destination: string;
+  /** It was copied into another stage, from which this one takes a result. */
+  readonly isFromStage: boolean;
+}
+
+const DEPENDENCIES = /node_modules|vendor|venv|site-packages/;
+
 export interface DockerfileFacts {
+  /** What reaches the stage from the build context. */
+  readonly copies: readonly CopiedPath[];
   /** The image that the stage is ultimately built from. */
   readonly baseImage: string;
   /** The TCP ports of the stage's EXPOSE instructions, in order. Those of the base image are unknown. */
@@ -15,6 +30,8 @@ interface Stage {
   readonly name: string | undefined;
   readonly baseImage: string;
   readonly ports: number[];
+  readonly copies: CopiedPath[];
+  directory: string;
   command: string;
   readonly variables: Map<string, string>;
 }
@@ -41,6 +58,8 @@ export function parseDockerfile(text: string, target?: string): DockerfileFacts 
         baseImage: parent?.baseImage ?? image,
         ports: [...(parent?.ports ?? [])],
         command: parent?.command ?? '',
+        copies: [...(parent?.copies ?? [])],
+        directory: parent?.directory ?? '.',
         variables: new Map(parent?.variables),
       });
     } else if (instruction === 'EXPOSE') stage?.ports.push(...words.flatMap(tcpPort));
@@ -48,12 +67,24 @@ export function parseDockerfile(text: string, target?: string): DockerfileFacts 
       stage.command = expand(all.join(' '), variables).replace(/^\[|,\s*|\]$/g, ' ');
     else if (instruction === 'ARG' || instruction === 'ENV') {
       for (const [name, value] of assignments(instruction, words, globals)) variables.set(name, value);
-    } else if (/^(COPY|ADD)$/.test(instruction) && !all.some((word) => word.startsWith('--from'))) {
-      sources.push(...words.slice(0, -1).map((word) => word.replace(/^\[|,$/g, '')));
+    } else if (stage && instruction === 'WORKDIR') stage.directory = pathIn(stage, words.join(' '));
+    else if (stage && /^(COPY|ADD)$/.test(instruction)) {
+      const paths = words.flatMap((word) => word.replace(/^\[|\]$/g, '').split(',')).filter(Boolean);
+      const destination = pathIn(stage, paths.pop() ?? '.');
+      const from = all.find((word) => word.startsWith('--from='))?.slice('--from='.length);
+      if (from === undefined) {
+        sources.push(...paths);
+        stage.copies.push(...paths.map((source) => ({ source, destination, isFromStage: false })));
+      } else if (!DEPENDENCIES.test(paths.join())) {
+        const inputs = new Set(
+          (stageNamed(from) ?? stages[Number(from)])?.copies.map(({ source }) => source),
+        );
+        stage.copies.push(...[...inputs].map((source) => ({ source, destination, isFromStage: true })));
+      }
     }
   }
-  const { baseImage = '', ports = [], command = '' } = stageNamed(target) ?? stages.at(-1) ?? {};
-  return { baseImage, ports: [...new Set(ports)], command, sources };
+  const { baseImage = '', ports = [], copies = [], command = '' } = stageNamed(target) ?? stages.at(-1) ?? {};
+  return { baseImage, ports: [...new Set(ports)], command, copies, sources };
 }
 
 /** Returns the words of each instruction, without comments, line continuations and here-documents. */
@@ -65,6 +96,10 @@ export function instructions(text: string): string[][] {
     .replace(/<<-?(["']?)([A-Za-z_]\w*)\1(.*)\n(?:.*\n)*?\t*\2$/gm, '$3')
     .split('\n')
     .map((line) => line.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? []);
+}
+
+function pathIn({ directory }: Stage, path: string): string {
+  return posix.isAbsolute(path) ? path : posix.join(directory, path);
 }
 
 function expand(word: string, variables: ReadonlyMap<string, string>): string {

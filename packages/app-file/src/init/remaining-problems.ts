@@ -1,10 +1,11 @@
 import { CliError, serverName, type Text } from '@rollcall/deploy';
 import { compileApp } from '../file/compile.ts';
-import { runsAsNodes } from '../file/extension.ts';
+import { extensionOf, runsAsNodes } from '../file/extension.ts';
 import type { Problem } from '../file/problems.ts';
 import { Project, type ProjectSession } from '../file/project.ts';
+import { mappingAt } from '../file/values.ts';
 import type { Selection } from '../find-files.ts';
-import { localMountProblems } from '../read-app.ts';
+import { localMounts, serverMountProblems } from '../mounts/sources.ts';
 import { parseComposeContent } from './compose-services.ts';
 import { isPublic, readPort } from './port-mapping.ts';
 
@@ -22,9 +23,11 @@ export async function remainingProblems(
     const project = await Project.find(selection, session);
     if (!project) return [];
     const { document } = await project.read();
-    const { app, problems } = compileApp(document);
-    const isRemote = serverName(app?.cluster.host) !== undefined;
-    const rejected = app && isRemote ? await localMountProblems(app, project) : problems;
+    const isRemote = serverName(String(mappingAt(extensionOf(document))['host'] ?? '')) !== undefined;
+    const rejected = [
+      ...compileApp(document).problems,
+      ...(isRemote ? serverMountProblems(document, await localMounts(document, project)) : []),
+    ];
     return project.describe([...publicPorts(document, isPrivate), ...rejected]);
   } catch (error) {
     if (!(error instanceof CliError)) throw error;

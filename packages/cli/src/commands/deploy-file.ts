@@ -5,14 +5,15 @@ import {
   Checkout,
   deployRisks,
   desiredApp,
+  findData,
   type PreparedImage,
   type PreparedImages,
   type Project,
+  placeMounts,
   prepareImages,
   readApp,
   readFileContents,
   readProvenance,
-  rejectLocalMounts,
   withUsableBind,
 } from '@rollcall/app-file';
 import {
@@ -41,7 +42,7 @@ export async function deployFile(
 ): Promise<void> {
   const { stdout, progress, directory = process.cwd() } = host;
   const paint = createPaint(stdout);
-  const app = await readApp(project, options.cluster, progress);
+  const { app, document } = await readApp(project, options.cluster, progress);
   const [contents, checkout] = await Promise.all([
     readFileContents(app, project),
     Checkout.read(project.directory),
@@ -49,13 +50,15 @@ export async function deployFile(
   const provenance = await readProvenance(project, checkout);
   const location = { name: app.name, host: app.cluster.host || undefined, isFromFile: true };
   const { engine, driver } = await connectToDriver(location, host, app.cluster);
-  if (!engine.isLocal) await rejectLocalMounts(app, project);
+  const placed = await placeMounts(app, document, project, !engine.isLocal);
+  project.reject(placed.problems);
   const lockAndRead = async () => {
     await host.lock(engine, app.name);
     const [cluster, history] = await Promise.all([driver.read(), History.read({ name: app.name, engine })]);
     return { cluster, history };
   };
   const before = await lockAndRead();
+  const data = await findData(placed, project.directory, before.cluster);
   let hasBuilt = false;
   // A long build must not delay someone else's rollback.
   const beforeBuild = async () => {
@@ -80,14 +83,23 @@ export async function deployFile(
 
   const state = hasBuilt ? await lockAndRead() : before;
   const { cluster: found, history } = state;
-  const bound = await withUsableBind(app, found, options['dry-run'], host);
-  const loaded = { app: bound, project, contents, checkout, provenance, builds: prepared.builds };
+  const bound = await withUsableBind(placed.app, found, options['dry-run'], host);
+  const loaded = {
+    app: bound,
+    project,
+    contents,
+    configs: placed.configs,
+    missingData: data.missing,
+    checkout,
+    provenance,
+    builds: prepared.builds,
+  };
   const intend = async (images: PreparedImages['byService']): Promise<Intent> => {
     const desired = await desiredApp(loaded, images, state, options, host);
     return {
       desired,
       others: desired.others,
-      risks: (plan) => deployRisks(loaded, plan, images, state, options),
+      risks: async (plan) => [...(await deployRisks(loaded, plan, images, state, options)), ...data.risks],
     };
   };
   const { transfers } = prepared;

@@ -1,5 +1,5 @@
 import { relative } from 'node:path';
-import { engineHost, initAppFile, remainingProblems } from '@rollcall/app-file';
+import { engineHost, initAppFile, recordMounts, remainingProblems } from '@rollcall/app-file';
 import { CliError, msg, NO_PORT, suggest } from '@rollcall/deploy';
 import * as v from 'valibot';
 import { createPaint, list } from '../output/text.ts';
@@ -61,7 +61,8 @@ export const init = defineCommand({
       );
     }
     const options = { ...values, route: values.route?.join(', ') };
-    const { path, isNew, edits, notes, warnings, isPrivate } = await initAppFile(directory, options);
+    const completed = await initAppFile(directory, options);
+    const { path, isNew, edits, notes, warnings, isPrivate } = await recordMounts(completed, values, host);
     const file = relative(directory, path);
     if (edits.length === 0) stdout.write(`${file} needs no changes\n`);
     for (const edit of edits) {

@@ -18,6 +18,14 @@ export type SecretTexts = ReadonlyMap<string, Buffer>;
 /** @param name a file name, or an absolute path */
 export const secretPath = (name: string) => posix.resolve(SECRETS_DIRECTORY, name);
 
+/**
+ * Secrets are world-readable by default, as in Docker, because an app may drop privileges after it starts. Without a
+ * `uid`, the file belongs to the container's user.
+ */
+export function secretAccess({ extras }: Spec, name: string): { mode: number; uid?: number; gid?: number } {
+  return extras?.secretPermissions?.[name] ?? { mode: 0o444, uid: 0, gid: 0 };
+}
+
 /** The secrets on the command line. */
 export interface GivenSecrets {
   /** Maps names to version IDs. */

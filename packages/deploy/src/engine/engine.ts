@@ -5,6 +5,7 @@ import type { EngineContainer } from '../model/engine-container.ts';
 import type { ContainerHook } from '../model/extra-settings.ts';
 import type { Mount } from '../model/mounts.ts';
 import type { NetworkDefinition } from '../model/network-settings.ts';
+import type { HostFiles } from './host-files.ts';
 import type { ImageStore } from './image-store.ts';
 import type { Processes } from './processes.ts';
 import type { VolumeStore } from './volume-store.ts';
@@ -70,6 +71,8 @@ export interface FileForContainer {
   readonly mode: number;
   /** Numeric owner and group. */
   readonly owner: number;
+  /** It defaults to the owner's ID. */
+  readonly group?: number;
 }
 
 export interface LogOptions {
@@ -114,6 +117,7 @@ export interface Engine extends ImageStore {
   readonly processes: Processes;
 
   readonly volumes: VolumeStore;
+  readonly hostFiles: HostFiles;
   /** Set if the engine stores the cluster's gossip key. Otherwise, only the containers have it. */
   gossipKey?(): Promise<string>;
   containers(): Promise<EngineContainer[]>;

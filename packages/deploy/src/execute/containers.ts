@@ -2,7 +2,7 @@
 
 import { allContainers } from '../cluster/cluster.ts';
 import { killedText } from '../cluster/exits.ts';
-import { collectSecrets, secretPath } from '../cluster/secrets.ts';
+import { collectSecrets, secretAccess, secretPath } from '../cluster/secrets.ts';
 import type { DeployContext } from '../context.ts';
 import { healthOverride } from '../engine/health-file.ts';
 import { resolveUserId } from '../engine/user.ts';
@@ -90,8 +90,10 @@ async function prepare(
     await engine.putFile(id, { ...(await keyFile()), owner: await resolveUserId(engine, id) });
   for (const [name, version] of Object.entries(spec?.secrets ?? {})) {
     const content = secrets.get(version);
-    // Secrets are world-readable, as in Docker, because an app may drop privileges after it starts.
-    if (content) await engine.putFile(id, { path: secretPath(name), content, mode: 0o444, owner: 0 });
+    const path = secretPath(name);
+    if (!content || !spec || spec.extras?.mountedFiles?.[path]) continue;
+    const { mode, uid = await resolveUserId(engine, id), gid = 0 } = secretAccess(spec, name);
+    await engine.putFile(id, { path, content, mode, owner: uid, group: gid });
   }
   const health = role === 'backend' && spec && !oneOff && healthOverride(spec);
   if (health) await engine.putFile(id, health);

@@ -21,11 +21,12 @@ export function planJobVolumes(
   imageVolumes: readonly string[],
   { containers, renewsVolumes }: Pick<DeployContext, 'containers' | 'renewsVolumes'>,
 ): JobVolumes {
-  const { service = '', volumes = {}, tmpfs = {} } = job.spec;
+  const { service = '', volumes = {}, tmpfs, extras } = job.spec;
   const [only, ...others] = groupBySlot(serviceNodes(containers, service));
   const slot = renewsVolumes || others.length > 0 ? undefined : only?.first.slot;
   const shared = slot === undefined ? {} : inheritedVolumes({ ...job, slot }, imageVolumes, containers);
   const paths = new Set([...imageVolumes, ...Object.keys(volumes)]);
-  const isAnonymous = (path: string) => !(path in tmpfs) && volumeSource(volumes[path] ?? path) === undefined;
+  const isAnonymous = (path: string) =>
+    !(path in { ...tmpfs, ...extras?.mountedFiles }) && volumeSource(volumes[path] ?? path) === undefined;
   return { slot, emptyPaths: [...paths].filter((path) => isAnonymous(path) && !(path in shared)) };
 }

@@ -27,6 +27,7 @@ const EXIT_CODES = {
   APP_TAKEN: EXIT.failed,
   JOB_FAILED: EXIT.failed,
   RELEASE_UNKNOWN: EXIT.failed,
+  DATA_ELSEWHERE: EXIT.failed,
   VOLUME_ABSENT: EXIT.failed,
   VOLUME_IN_USE: EXIT.failed,
   NODE_UNKNOWN: EXIT.failed,

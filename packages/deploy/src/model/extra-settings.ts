@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as v from 'valibot';
+import { mountedFiles } from './copies.ts';
 import { serviceNetwork } from './network-settings.ts';
 import { ORDERS } from './order.ts';
 
@@ -51,6 +52,16 @@ export const extraSettings = v.object({
   memoryReservation: v.exactOptional(v.number()),
   /** The volumes that the user manages, which `down --volumes` keeps. */
   externalVolumes: v.exactOptional(words),
+  mountedFiles: v.exactOptional(mountedFiles),
+  /** Maps container paths to the part of the volume that is mounted there. */
+  subpaths: v.exactOptional(v.record(v.string(), v.string())),
+  /** By the names of the secrets that do not have the default. */
+  secretPermissions: v.exactOptional(
+    v.record(
+      v.string(),
+      v.object({ mode: v.number(), uid: v.exactOptional(v.number()), gid: v.exactOptional(v.number()) }),
+    ),
+  ),
   /** How nodes are replaced. A rollback follows both; a restart and an upgrade follow the order. */
   updateOrder: v.exactOptional(v.picklist(ORDERS)),
   updateParallelism: v.exactOptional(v.number()),

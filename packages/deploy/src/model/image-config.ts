@@ -4,6 +4,7 @@ import type { Environment } from './container.ts';
 
 /** An image's configuration, with the field names of the Engine API that Docker and Podman share. */
 export interface ImageConfig {
+  readonly User?: string;
   readonly Entrypoint?: string | readonly string[] | null | undefined;
   readonly Cmd?: readonly string[] | null | undefined;
   readonly Env?: readonly string[] | null | undefined;

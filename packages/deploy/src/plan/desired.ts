@@ -3,6 +3,7 @@ import type { SecretTexts } from '../cluster/secrets.ts';
 import type { DeployContext } from '../context.ts';
 import type { VolumeDefinition } from '../engine/volume-store.ts';
 import type { DesiredContainer, FoundContainer } from '../model/container.ts';
+import type { Copy, DataPath } from '../model/copies.ts';
 import type { CliError } from '../model/errors.ts';
 import type { Progress } from '../model/progress.ts';
 import type { Change } from './changes.ts';
@@ -38,6 +39,10 @@ export interface DesiredApp {
   readonly secrets?: SecretTexts | undefined;
   /** The named volumes that the workloads need. */
   readonly volumes?: readonly VolumeDefinition[];
+  /** The files that the workloads mount. A rollback finds them on the engine. */
+  readonly copies?: readonly Copy[];
+  /** The paths that the workloads mount, and that the engine's host lacks. */
+  readonly dataPaths?: readonly DataPath[];
   readonly traffic?: DesiredTraffic;
   readonly drainedHost?: { readonly name: string; readonly isDrained: boolean };
   /** Removes the whole cluster, or the service in `obsolete`. */

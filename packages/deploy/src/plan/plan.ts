@@ -9,6 +9,7 @@ import { keptVolumesText, unusedVolumes } from '../volumes/unused.ts';
 import { planSidecars } from './balancers.ts';
 import { type Change, planChanges } from './changes.ts';
 import type { DesiredApp } from './desired.ts';
+import { planFiles } from './files.ts';
 import type { Observed } from './observe.ts';
 import type { Planning } from './planning.ts';
 import { planRestart } from './restart.ts';
@@ -99,6 +100,7 @@ function preparation(
   const finished = observed.leaving.filter((each) => !isLive(each));
   return [
     { operations },
+    ...planFiles(desired, changing, observed),
     ...removal(finished, 'its job has finished'),
     ...(scheduler?.deliver(changing) ?? []),
   ];

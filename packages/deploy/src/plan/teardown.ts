@@ -1,4 +1,5 @@
 /** Plans `rollcall down`. */
+
 import { allContainers, type Cluster } from '../cluster/cluster.ts';
 import { killedText } from '../cluster/exits.ts';
 import { clearPending } from '../cluster/pending.ts';
@@ -12,6 +13,7 @@ import { CliError } from '../model/errors.ts';
 import { isLeaving, leavingContainers } from '../model/labels.ts';
 import { abbreviate, counted } from '../model/message.ts';
 import { oneOffContainers } from '../model/one-off.ts';
+import { removeCopies } from '../releases/copies.ts';
 import type { History } from '../releases/history.ts';
 import { writtenMounts } from '../risks/data.ts';
 import { externalVolumes, type KeptVolume, unusedVolumes } from '../volumes/unused.ts';
@@ -84,7 +86,11 @@ function clusterRemoval(
     ...STOP_ORDER.map((role) => roleRemoval(role, containers, scheduler)),
     {
       changes: releases > 0 ? [otherChange('delete', 'history', counted(releases, 'release'))] : [],
-      operations: [call('clear pending', clearPending), call('discard history', () => history.discard())],
+      operations: [
+        call('clear pending', clearPending),
+        call('remove copies', (context) => removeAllCopies(deletesVolumes, context)),
+        call('discard history', () => history.discard()),
+      ],
     },
     ...last,
     // This comes last, because the next run finds an interrupted cluster by its network.
@@ -136,6 +142,15 @@ async function stopAndRemove(
     await engine.remove(id);
     progress.done(node, 'stopped and removed');
   });
+}
+
+async function removeAllCopies(
+  deletesData: boolean,
+  { name, engine, progress }: DeployContext,
+): Promise<void> {
+  const volumes = await engine.hostFiles.copies(name);
+  if (deletesData) await all(volumes, (volume) => engine.removeVolume(volume));
+  else await removeCopies(volumes, engine, progress);
 }
 
 /** Lets the next deploy notice that a service does not return to its volumes. */

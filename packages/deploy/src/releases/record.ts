@@ -4,6 +4,7 @@ import type { Cluster } from '../cluster/cluster.ts';
 import { clearPending, pendingRelease } from '../cluster/pending.ts';
 import { collectSecrets } from '../cluster/secrets.ts';
 import type { FoundContainer, Spec } from '../model/container.ts';
+import { copiesOf } from '../model/copies.ts';
 import { differences } from '../model/differences.ts';
 import type { Progress } from '../model/progress.ts';
 import { isReleaseName, releaseName } from '../model/release-name.ts';
@@ -17,6 +18,7 @@ import {
   serviceKeys,
   type Workload,
 } from '../plan/workload.ts';
+import { removeCopies, reportStoredFiles } from './copies.ts';
 import type { History } from './history.ts';
 import { pinReleases, pinRunning } from './pins.ts';
 import {
@@ -44,6 +46,8 @@ export class NextRelease {
   readonly #containers: readonly FoundContainer[];
   readonly #progress: Progress | undefined;
   readonly #cluster: Cluster;
+  /** The volumes of the copies that existed before the deploy, or that it uploads. */
+  readonly #copies: readonly string[];
   /** The number for a state that the history does not know, such as that of a cluster from an earlier version. */
   readonly #unrecorded: number | undefined;
 
@@ -65,6 +69,9 @@ export class NextRelease {
       );
     this.#number = isResumed ? highest : highest + 1;
     this.#cluster = cluster;
+    this.#copies = [
+      ...copiesOf([...containers, ...wanted, ...history.releases.flatMap(({ services }) => services)]).keys(),
+    ];
     this.#history = history;
     this.#containers = containers;
     this.#progress = progress;
@@ -108,7 +115,21 @@ export class NextRelease {
     if (pendingRelease(cluster) !== undefined) await clearPending(cluster);
     await pinReleases(cluster, this.#history, this.#progress);
     if (!isCurrent) await this.#history.pruneImages(containers.flatMap(({ spec }) => spec?.image ?? []));
+    const mounted = copiesOf(containers);
+    const replaced = [...copiesOf(this.#containers)].filter(([volume]) => !mounted.has(volume));
+    await reportStoredFiles(replaced, cluster.engine, this.#progress);
+    await this.pruneCopies(containers);
     return release;
+  }
+
+  /** Removes the copies that neither a release nor one of the containers has, such as those of a failed deploy. */
+  async pruneCopies(containers = this.#containers): Promise<void> {
+    const needed = copiesOf([...containers, ...this.#history.releases.flatMap(({ services }) => services)]);
+    await removeCopies(
+      this.#copies.filter((volume) => !needed.has(volume)),
+      this.#cluster.engine,
+      this.#progress,
+    );
   }
 }
 

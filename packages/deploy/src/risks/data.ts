@@ -28,10 +28,12 @@ export function writtenMounts(containers: readonly Pick<FoundContainer, 'mounts'
 
 /** @param imageVolumes the paths of the image's VOLUME instructions */
 export function plannedMounts(
-  { volumes, tmpfs = {} }: Spec,
+  { volumes, tmpfs, extras }: Spec,
   imageVolumes: readonly string[],
 ): PlannedMount[] {
-  const declared = imageVolumes.map(mountPath).filter((path) => !(path in tmpfs));
+  const declared = imageVolumes
+    .map(mountPath)
+    .filter((path) => !(path in { ...tmpfs, ...extras?.mountedFiles }));
   return Object.entries({ ...Object.fromEntries(declared.map((path) => [path, path])), ...volumes }).map(
     ([path, volume]) => ({ path, source: sourceOf(volume), isWritable: !isReadOnlyVolume(volume) }),
   );

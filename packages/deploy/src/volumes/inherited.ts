@@ -17,6 +17,7 @@ export function inheritedVolumes(
     // An interrupted update leaves several. Later entries win below: one that runs, else the oldest.
     .sort((a, b) => Number(isLive(a)) - Number(isLive(b)) || b.createdAt.getTime() - a.createdAt.getTime());
   const isWanted = ({ path }: Mount, predecessor: FoundContainer) => {
+    if (spec.extras?.mountedFiles?.[path]) return false;
     const configured = spec.volumes?.[path];
     if (configured !== undefined) return configured === path;
     // The engine cannot list the volumes of an image that it has deleted, but the predecessor shows them.

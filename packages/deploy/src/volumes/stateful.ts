@@ -27,7 +27,9 @@ export async function readStorage(engine: Engine, spec: Spec, imageId: string): 
   const variables = { ...(await engine.imageVariables(imageId)), ...spec.env };
   const routes = spec.routes ?? routesVariable.parse(variables[routesVariable.name] ?? '') ?? [];
   const declared = Object.fromEntries((await engine.imageVolumes(imageId)).map((path) => [path, path]));
-  const volumes = Object.values({ ...declared, ...spec.volumes });
+  const volumes = Object.values({ ...declared, ...spec.volumes }).filter(
+    (volume) => !spec.extras?.mountedFiles?.[volume],
+  );
   const isAnonymous = (volume: string) => volumeTarget(volume) === volume;
   return {
     shared: volumes.filter((volume) => !isAnonymous(volume) && !isReadOnlyVolume(volume)).map(volumeTarget),

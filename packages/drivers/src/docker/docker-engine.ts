@@ -35,6 +35,7 @@ import {
 import { portHolderOptions } from './balancer-ports.ts';
 import { type ContainerDefaults, readContainerDefaults } from './container-defaults.ts';
 import { containerOptions } from './container-options.ts';
+import { DockerHostFiles } from './docker-host-files.ts';
 import { DockerImageStore } from './docker-image-store.ts';
 import { containerLog, logLines, timedStdout } from './docker-logs.ts';
 import { DockerProcesses } from './docker-processes.ts';
@@ -46,11 +47,13 @@ import { asContainer, asHealth, asLife, disposableVolumes } from './inspection.t
 import { statPath } from './path-stat.ts';
 import { withVolumes } from './remount.ts';
 import { updateRestartPolicy } from './restart-policy.ts';
+import { subpathMounts } from './subpaths.ts';
 
 /** A Docker engine, or one with a compatible API. */
 export class DockerEngine extends DockerImageStore implements Engine {
   readonly variables: DockerVariables;
   readonly volumes = new DockerVolumeStore(this.docker, this.host, (create) => this.withAnyImage(create));
+  readonly hostFiles = new DockerHostFiles(this.docker, this.host, (create) => this.withAnyImage(create));
   readonly processes = new DockerProcesses(this.docker, this.host);
   /** Cached by image ID and by whether the root filesystem is read-only. */
   readonly #defaults = new Map<string, Promise<ContainerDefaults>>();
@@ -192,9 +195,11 @@ export class DockerEngine extends DockerImageStore implements Engine {
   }
 
   async create(cluster: string, container: DesiredContainer): Promise<string> {
-    return await this.#create(cluster, container, (defaults) =>
-      containerOptions(cluster, container, defaults),
-    );
+    const Mounts = await subpathMounts(this.docker, this.host, container.spec);
+    return await this.#create(cluster, container, (defaults) => {
+      const options = containerOptions(cluster, container, defaults);
+      return { ...options, HostConfig: { ...options.HostConfig, Mounts } };
+    });
   }
 
   async createPortHolder(cluster: string, port: HostPort, balancer: DesiredContainer): Promise<string> {
@@ -227,10 +232,10 @@ export class DockerEngine extends DockerImageStore implements Engine {
   }
 
   async putFile(id: string, file: FileForContainer): Promise<void> {
-    const { path, content, mode, owner } = file;
+    const { path, content, mode, owner, group = owner } = file;
     const putInto = (directory: string) => {
       const archive = archiveOf({
-        [posix.relative(directory, path)]: { content, mode, uid: owner, gid: owner },
+        [posix.relative(directory, path)]: { content, mode, uid: owner, gid: group },
       });
       return this.docker.getContainer(id).putArchive(archive, { path: directory });
     };

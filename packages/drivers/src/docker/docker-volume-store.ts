@@ -9,7 +9,7 @@ import {
 import { archiveOf, type Container, type Docker, entriesOf, statusOf } from '@rollcall/docker';
 import type Dockerode from 'dockerode';
 import { engineError } from './engine-error.ts';
-import { withUnstartedContainer } from './unstarted-container.ts';
+import { ignoreMissing, type WithImage, withUnstartedContainer } from './unstarted-container.ts';
 
 const MOUNT_POINT = '/rollcall-volume';
 /** Marks temporary containers. Its value is the name of the volume. */
@@ -19,8 +19,6 @@ const LEFTOVER_SECONDS = 60;
 /** A writer that has its turn for longer than this is assumed to have been killed. */
 const TURN_MS = 15_000;
 const POLL_MS = 100;
-
-type WithImage = <T>(create: (image: string) => Promise<T>) => Promise<T>;
 
 export class DockerVolumeStore implements VolumeStore {
   readonly #docker: Docker;
@@ -162,8 +160,4 @@ function filesIn(container: Container): VolumeFiles {
       await container.putArchive(archiveOf(Object.fromEntries(entries)), { path: MOUNT_POINT });
     },
   };
-}
-
-function ignoreMissing(error: unknown): undefined {
-  if (statusOf(error) !== 404) throw error;
 }

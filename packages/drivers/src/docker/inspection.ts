@@ -6,6 +6,8 @@ import {
   type ContainerState,
   type EngineContainer,
   isAnonymous,
+  isBelow,
+  isCopy,
   isRuntimeVolume,
   type Mount,
   mountPath,
@@ -13,6 +15,7 @@ import {
 } from '@rollcall/deploy';
 import type Dockerode from 'dockerode';
 import { restartPolicyText } from './restart-policy.ts';
+import { HELD_VOLUMES } from './subpaths.ts';
 
 type Inspected = Dockerode.ContainerInspectInfo;
 
@@ -83,11 +86,22 @@ export function disposableVolumes(container: Inspected): string[] {
     .map(({ source }) => source);
 }
 
+/** A copy is part of the release, like the image, so it does not count as a mount. */
 function mountsOf({ Mounts }: Dockerode.ContainerInfo | Inspected): Mount[] {
+  const held = (Mounts ?? []).flatMap(({ Name, Destination }) =>
+    isBelow(Destination, HELD_VOLUMES) ? [Name] : [],
+  );
   return (Mounts ?? []).flatMap(({ Type, Name = '', Source, Destination, RW }): Mount[] => {
-    if (Type !== 'volume' && Type !== 'bind') return [];
+    if ((Type !== 'volume' && Type !== 'bind') || isBelow(Destination, HELD_VOLUMES)) return [];
+    const volume = Type === 'volume' ? Name : held.find((name) => Source.includes(`/${name}/_data`));
+    if (volume && isCopy(volume)) return [];
     return [
-      { type: Type, source: Type === 'volume' ? Name : Source, path: mountPath(Destination), isWritable: RW },
+      {
+        type: volume ? 'volume' : Type,
+        source: volume ?? Source,
+        path: mountPath(Destination),
+        isWritable: RW,
+      },
     ];
   });
 }

@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { KEY_DIRECTORY, type RunSettings, SECRETS_DIRECTORY, volumeTarget } from '@rollcall/deploy';
+import { KEY_DIRECTORY, SECRETS_DIRECTORY, type Spec, volumeTarget } from '@rollcall/deploy';
 
 /**
  * The Engine API's mounts of a container.
@@ -9,10 +9,10 @@ import { KEY_DIRECTORY, type RunSettings, SECRETS_DIRECTORY, volumeTarget } from
  */
 export function mounts(
   volumes: readonly string[],
-  { readOnly, tmpfs = {}, secrets }: RunSettings,
+  { readOnly, tmpfs = {}, secrets, extras = {} }: Spec,
   writableDirectories: readonly string[],
 ) {
-  const targets = volumes.map(volumeTarget);
+  const targets = [...volumes.map(volumeTarget), ...Object.keys(extras.mountedFiles ?? {})];
   const isFree = (path: string) => !targets.includes(path);
   const ownTmpfs = readOnly ? writableDirectories.filter(isFree) : [];
   const Tmpfs = { ...Object.fromEntries(ownTmpfs.map((path) => [path, 'mode=1777'])), ...tmpfs };
@@ -24,7 +24,10 @@ export function mounts(
   const anonymous = volumes.filter((volume) => volumeTarget(volume) === volume);
   return {
     Volumes: Object.fromEntries([...anonymous, ...ownVolumes].map((path) => [path, {}])),
-    Binds: volumes.filter((volume) => !anonymous.includes(volume)),
+    // `subpathMounts` has the others.
+    Binds: volumes.filter(
+      (volume) => !anonymous.includes(volume) && !extras.subpaths?.[volumeTarget(volume)],
+    ),
     Tmpfs,
   };
 }

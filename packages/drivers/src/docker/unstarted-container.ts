@@ -1,5 +1,5 @@
 import { TEMPORARY_LABEL } from '@rollcall/deploy';
-import type { Container, Docker } from '@rollcall/docker';
+import { type Container, type Docker, statusOf } from '@rollcall/docker';
 import type Dockerode from 'dockerode';
 
 /**
@@ -18,4 +18,10 @@ export async function withUnstartedContainer<T>(
   } finally {
     await container.remove({ force: true, v: true });
   }
+}
+
+export type WithImage = <T>(create: (image: string) => Promise<T>) => Promise<T>;
+
+export function ignoreMissing(error: unknown): undefined {
+  if (statusOf(error) !== 404) throw error;
 }

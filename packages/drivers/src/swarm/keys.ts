@@ -1,6 +1,7 @@
 /** The keys and secrets of a cluster's tasks. */
 
 import { createHash, randomBytes } from 'node:crypto';
+import { posix } from 'node:path';
 import {
   all,
   collectSecrets,
@@ -8,13 +9,16 @@ import {
   healthOverride,
   KEY_FILE,
   type Spec,
+  secretAccess,
   secretPath,
 } from '@rollcall/deploy';
 import { certificatesVolume } from '../docker/create-options.ts';
 import type { SwarmContext } from './context.ts';
 import { generateControlKey, publicControlKey } from './engine/control.ts';
 import type { SecretReference } from './engine/objects.ts';
+import type { SecretMount } from './engine/store.ts';
 import { CONTROL_KEY, GOSSIP_KEY, SETTINGS_KEY } from './engine/swarm-engine.ts';
+import { taskCopies } from './mounted-files.ts';
 
 export const HTTPS_SECRET = 'https-secret';
 const HTTPS_SECRET_VARIABLE = 'ROLLCALL_HTTPS_SECRET';
@@ -26,20 +30,37 @@ export const PERMANENT_KEYS = [GOSSIP_KEY, HTTPS_SECRET, CONTROL_KEY, SETTINGS_K
 export async function taskSecrets(
   spec: Spec,
   context: SwarmContext,
-): Promise<{ secrets: SecretReference[]; env: Environment }> {
+): Promise<{ secrets: SecretReference[]; directories: string[]; env: Environment }> {
   const { engine, containers } = context;
   const { store } = engine;
   const texts = await collectSecrets([spec], context.secrets, containers, engine);
-  const files = Object.entries(spec.secrets ?? {}).map(([name, key]) => {
-    return { key, content: texts.get(key) ?? Buffer.alloc(0), path: secretPath(name) };
+  const files = Object.entries(spec.secrets ?? {}).map(([name, key]): SecretMount => {
+    return {
+      key,
+      content: texts.get(key) ?? Buffer.alloc(0),
+      path: secretPath(name),
+      ...secretAccess(spec, name),
+    };
   });
+  const directories: string[] = [];
+  for (const [target, { volume }] of taskCopies(spec).sort(([a], [b]) => b.length - a.length)) {
+    const copied = await engine.hostFiles.read(volume);
+    if (copied[0]?.path !== '') directories.push(target);
+    files.push(
+      ...copied.map((file) => ({
+        ...file,
+        key: keyOf(volume + file.path),
+        path: posix.join(target, file.path),
+      })),
+    );
+  }
   const gossipKey = Buffer.from(`${await engine.gossipKey()}\n`);
   files.push({ key: GOSSIP_KEY, content: gossipKey, path: KEY_FILE });
   // Unlike a copied file, a secret also works with a read-only root.
   const { readOnly: _readOnly, ...writable } = spec;
   const health = healthOverride(writable);
   if (health) {
-    const key = createHash('sha256').update(health.content).digest('hex').slice(0, 16);
+    const key = keyOf(health.content);
     files.push({ key, content: Buffer.from(health.content), path: health.path });
   }
   const controlKey = await store.readOrCreate(CONTROL_KEY, generateControlKey);
@@ -50,7 +71,13 @@ export async function taskSecrets(
     files.push({ key: HTTPS_SECRET, content, path });
     env[`${HTTPS_SECRET_VARIABLE}_FILE`] = path;
   }
-  return { secrets: await all(files, ({ key, content, path }) => store.mount(key, content, path)), env };
+  // A file that is mounted inside a copied directory hides the one that is there.
+  const visible = files.filter((file) => file === files.find(({ path }) => path === file.path));
+  return { secrets: await all(visible, (file) => store.mount(file)), directories, env };
+}
+
+function keyOf(identity: string | Buffer): string {
+  return createHash('sha256').update(identity).digest('hex').slice(0, 16);
 }
 
 function needsHttpsSecret({ published, env }: Spec): boolean {

@@ -2,6 +2,7 @@
 
 import { msg, releaseName, type Spec, suggest } from '@rollcall/deploy';
 import * as v from 'valibot';
+import { whyCopyPins } from './mounted-files.ts';
 
 /** The label of a cluster's overlay network. Its value is the ID of the manager that has the cluster's data. */
 export const MANAGER_LABEL = 'rollcall.manager';
@@ -101,7 +102,10 @@ export function isShippedName(name: string, cluster: string): boolean {
  */
 export function whyPinned(spec: Spec, imageVolumes: readonly string[]): string | undefined {
   const { volumes = {}, networks = [], tmpfs = {}, extras = {} } = spec;
-  const [volume] = [...Object.keys(volumes), ...imageVolumes.filter((path) => !(path in tmpfs))];
+  const [volume] = [
+    ...Object.keys(volumes),
+    ...imageVolumes.filter((path) => !(path in { ...tmpfs, ...extras.mountedFiles })),
+  ];
   if (volume !== undefined) return `it has a volume at ${volume}`;
   // A host that is cut off keeps its task running while Swarm starts another.
   if (extras.updateOrder === 'stop-first') return 'its nodes must not overlap (stop-first)';
@@ -119,5 +123,5 @@ export function whyPinned(spec: Spec, imageVolumes: readonly string[]): string |
   const option = Object.values(tmpfs)
     .flatMap((options) => options.split(','))
     .find((each) => !/^(size=\d+[kmg]?|mode=[0-7]+|rw|noexec|nosuid|nodev|)$/i.test(each));
-  return option && `Swarm does not support the tmpfs option ${option}`;
+  return option ? `Swarm does not support the tmpfs option ${option}` : whyCopyPins(spec);
 }

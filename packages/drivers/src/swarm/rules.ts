@@ -1,7 +1,6 @@
 import { DUAL_STACK, type MultiHostRules } from '@rollcall/deploy';
 import { swarmNameProblem, whyPinned } from './model.ts';
-
-const SECRET_BYTES = 500 * 1024;
+import { SECRET_BYTES } from './mounted-files.ts';
 
 export const swarmRules: MultiHostRules = {
   keyProblems({ bind = '', balancers = 1 }) {

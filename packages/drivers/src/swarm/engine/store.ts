@@ -1,10 +1,16 @@
-import { CLUSTER_LABEL } from '@rollcall/deploy';
+import { CLUSTER_LABEL, type CopyEntry } from '@rollcall/deploy';
 import type { SwarmApi } from './api.ts';
 import type { SecretReference } from './objects.ts';
 
 interface Stored {
   readonly ID: string;
   readonly Spec: { readonly Name: string; readonly Data?: string };
+}
+
+export interface SecretMount extends Partial<Pick<CopyEntry, 'mode' | 'uid' | 'gid'>> {
+  readonly key: string;
+  readonly content: Buffer;
+  readonly path: string;
 }
 
 /**
@@ -45,13 +51,12 @@ export class SwarmStore {
   }
 
   /** Returns the reference that mounts a value as a Swarm secret. The value of its key must never change. */
-  async mount(key: string, content: Buffer, path: string): Promise<SecretReference> {
+  async mount({ key, content, path, mode = 0o444, uid = 0, gid = 0 }: SecretMount): Promise<SecretReference> {
     await this.write(key, content, path);
     await this.#create('secrets', key, content, path);
     const SecretName = this.#nameOf(key);
     const { ID } = await this.#api.call<Stored>(`inspect ${path}`, `GET /secrets/${SecretName}`);
-    // Secrets are world-readable, as on one host, because an app may drop privileges after it starts.
-    return { SecretID: ID, SecretName, File: { Name: path, UID: '0', GID: '0', Mode: 0o444 } };
+    return { SecretID: ID, SecretName, File: { Name: path, UID: String(uid), GID: String(gid), Mode: mode } };
   }
 
   keyOf({ SecretName }: Pick<SecretReference, 'SecretName'>): string {

@@ -26,6 +26,8 @@ export interface NodeTemplateInputs {
   readonly image: string;
   readonly imageConfig: ImageConfig;
   readonly secrets: readonly SecretReference[];
+  /** The directories that hold only secrets, and hide the image's content. */
+  readonly directories: readonly string[];
   /** Variables, volumes and network aliases in addition to the container's. */
   readonly env: Environment;
   readonly volumes: readonly string[];
@@ -38,9 +40,16 @@ export function nodeTemplate(inputs: NodeTemplateInputs): TaskTemplate {
   const { extras = {} } = spec;
   const { HostConfig: host } = options;
   const variables = [
-// A task is named after its host name.
-...options.Env.filter((each) => each !== `ROLLCALL_NODE=${prefix}`), ...Object.entries(env).map(([name, value]) => `${name}=${value}`)];
-  const tmpfs = { ...host.Tmpfs, ...(spec.shmSize && { '/dev/shm': `size=${spec.shmSize},mode=1777` }) };
+    // A task is named after its host name.
+    ...options.Env.filter((each) => each !== `ROLLCALL_NODE=${prefix}`),
+    ...Object.entries(env).map(([name, value]) => `${name}=${value}`),
+  ];
+  const hiding = Object.fromEntries(inputs.directories.map((path) => [path, 'mode=755']));
+  const tmpfs = {
+    ...hiding,
+    ...host.Tmpfs,
+    ...(spec.shmSize && { '/dev/shm': `size=${spec.shmSize},mode=1777` }),
+  };
   const ownAliases = options.NetworkingConfig?.EndpointsConfig[cluster]?.Aliases ?? [];
   return {
     ContainerSpec: {
@@ -62,7 +71,11 @@ export function nodeTemplate(inputs: NodeTemplateInputs): TaskTemplate {
       Mounts: [...[...host.Binds, ...volumes].map(volumeMount), ...Object.entries(tmpfs).map(tmpfsMount)],
       Secrets: secrets,
       Hosts: Object.entries(spec.hosts ?? {}).flatMap(([name, all]) => all.map((each) => `${each} ${name}`)),
-      DNSConfig: (extras.dnsServers || extras.hostConfig) && { Nameservers: extras.dnsServers, Search: extras.hostConfig?.['DnsSearch'], Options: extras.hostConfig?.['DnsOptions'] },
+      DNSConfig: (extras.dnsServers || extras.hostConfig) && {
+        Nameservers: extras.dnsServers,
+        Search: extras.hostConfig?.['DnsSearch'],
+        Options: extras.hostConfig?.['DnsOptions'],
+      },
       OpenStdin: options.OpenStdin,
       Sysctls: host.Sysctls,
       CapabilityAdd: host.CapAdd,
@@ -77,7 +90,13 @@ export function nodeTemplate(inputs: NodeTemplateInputs): TaskTemplate {
       Reservations: { MemoryBytes: extras.memoryReservation },
     },
     // The prefix is not an alias, because it is also the name by which others call the service through the balancers.
-    Networks: [{ Target: cluster, Aliases: [...ownAliases.filter((each) => each !== prefix), ...aliases] }, ...containerEndpoints(container, cluster).slice(1).filter(() => extras.networks).map((each) => ({ Target: each.network, Aliases: each.aliases, DriverOpts: each.options }))],
+    Networks: [
+      { Target: cluster, Aliases: [...ownAliases.filter((each) => each !== prefix), ...aliases] },
+      ...containerEndpoints(container, cluster)
+        .slice(1)
+        .filter(() => extras.networks)
+        .map((each) => ({ Target: each.network, Aliases: each.aliases, DriverOpts: each.options })),
+    ],
     LogDriver: { Name: host.LogConfig.Type, Options: host.LogConfig.Config },
     RestartPolicy: RESTART_POLICY,
   };

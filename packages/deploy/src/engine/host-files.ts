@@ -1,0 +1,14 @@
+import type { Copy, DataPath } from '../model/copies.ts';
+
+/** The files on an engine's host that containers mount. The methods throw as those of `Engine` do. */
+export interface HostFiles {
+  exists(path: string): Promise<boolean>;
+  /** Leaves an existing path as it is. */
+  create(data: DataPath): Promise<void>;
+  /** Uploads a copy, unless its volume is complete. */
+  upload(cluster: string, copy: Copy): Promise<void>;
+  /** The volumes of a cluster's copies. */
+  copies(cluster: string): Promise<string[]>;
+  /** The path of a file that a container has added to a copy; undefined if there is none. */
+  addedFile(volume: string, ignored: RegExp): Promise<string | undefined>;
+}

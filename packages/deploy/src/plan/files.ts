@@ -1,0 +1,31 @@
+import { copiesOf } from '../model/copies.ts';
+import { counted } from '../model/message.ts';
+import { otherChange } from './changes.ts';
+import type { DesiredApp } from './desired.ts';
+import type { Observed } from './observe.ts';
+import { call, type Step } from './steps.ts';
+import type { Workload } from './workload.ts';
+
+/** Provides the files and directories that the changing services mount. */
+export function planFiles(
+  { copies = [], dataPaths = [] }: DesiredApp,
+  changing: readonly Workload[],
+  { containers }: Observed,
+): Step[] {
+  const [needed, mounted] = [copiesOf(changing), copiesOf(containers)];
+  const uploads = copies
+    .filter(({ volume }) => needed.has(volume))
+    .map((copy) => {
+      const files = counted(copy.entries.filter(({ content }) => content).length, 'file');
+      return {
+        // One that is in use is only verified: a scheduler's containers do not protect its volume from a prune.
+        changes: mounted.has(copy.volume) ? [] : [otherChange('upload', copy.source, files)],
+        operations: [call('upload files', ({ engine, name }) => engine.hostFiles.upload(name, copy))],
+      };
+    });
+  const creations = dataPaths.map((data) => ({
+    changes: [otherChange('create', data.path, `empty ${data.isFile ? 'file' : 'directory'} for data`)],
+    operations: [call('create data path', ({ engine }) => engine.hostFiles.create(data))],
+  }));
+  return [...uploads, ...creations];
+}
