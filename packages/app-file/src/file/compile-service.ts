@@ -100,7 +100,8 @@ function common(service: string, keys: CommonKeys, project: ProjectKeys, reject:
       .map(([name, { condition, restart }]) => ({
         service: name,
         mustBeHealthy: condition === 'service_healthy',
-        ...(restart && { restarts: true as const }),
+        // Compose adds `restart` for every link, but here a name outlives the container behind it.
+        ...(restart && !keys.links?.some((link) => link.split(':')[0] === name) && { restarts: true as const }),
       })),
     source: {
       service,

@@ -154,3 +154,11 @@ function hookSettings(hooks: PlainKeys['post_start'] = []) {
     return { command, ...withoutEmpty({ user, privileged, workingDirectory, env }) };
   });
 }
+
+/** As in Compose, `deploy.restart_policy` takes precedence. */
+function restartPolicy({ restart, deploy }: PlainKeys): string | undefined {
+  if (!deploy?.restart_policy) return restart;
+  const { condition = 'any', max_attempts: attempts } = deploy.restart_policy;
+  if (condition === 'on-failure' && attempts) return `on-failure:${attempts}`;
+  return condition === 'any' ? 'always' : condition === 'none' ? 'no' : condition;
+}
