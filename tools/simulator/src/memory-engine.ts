@@ -107,6 +107,7 @@ function containerEffects(host: MemoryHost): Effects<Engine> {
       return test ? { status: 'starting', command: test.slice(1), timeoutMs: 30_000 } : undefined;
     },
     networks: () => [...host.networks].map(([name, labels]) => ({ id: name, name, labels })),
+    networkUsers: (id) => host.all.filter(({ state, networks }) => state === 'running' && networks.includes(id)).map(({ name }) => name),
     removeNetwork: (id) => void host.networks.delete(id),
     connect: (network, id) => host.update(id, { networks: [...host.get(id).networks, network] }),
     disconnect: (network, id) =>

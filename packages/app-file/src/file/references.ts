@@ -16,7 +16,9 @@ export function resolveReferences(
   const problems: Problem[] = [];
   const isNode = (service: string) => runsAsNodes(services[service]);
   const use = (service: string) => {
-    keys['depends_on'] = { [service]: { condition: 'service_started' }, ...mappingAt(keys['depends_on']) };
+    const others = mappingAt(keys['depends_on']);
+    // It follows that container anyway, and would otherwise restart twice.
+    keys['depends_on'] = { ...others, [service]: { condition: 'service_started', ...mappingAt(others[service]), restart: false } };
     return `service:${service}`;
   };
   for (const key of NAMESPACES) {

@@ -8,7 +8,6 @@ import {
   type Engine,
   type EngineNetwork,
   History,
-  ipv6NetworkName,
   isLive,
   type KeptVolume,
   keptVolumesText,
@@ -127,7 +126,8 @@ function reportService(
   host.stderr.write(`${problem}\n${services.length > 0 ? `Services: ${services.join(', ')}.\n` : ''}`);
 }
 
+/** The cluster's own network is the last. */
 async function ownNetworks(engine: Engine, cluster: string): Promise<EngineNetwork[]> {
-  const found = await Promise.all([ipv6NetworkName(cluster), cluster].map((name) => engine.network(name)));
-  return found.flatMap((network) => (network?.labels[CLUSTER_LABEL] === cluster ? [network] : []));
+  const own = (await engine.networks()).filter(({ labels }) => labels[CLUSTER_LABEL] === cluster);
+  return [...own.filter(({ name }) => name !== cluster), ...own.filter(({ name }) => name === cluster)];
 }

@@ -26,6 +26,7 @@ export async function runUnlocked(line: string, overrides: Partial<Engine> = {})
   const engine = {
     containers: async () => [],
     network: nothing,
+    networks: async () => [],
     imageId: nothing,
     readFile: nothing,
     finishedImage: nothing,

@@ -63,7 +63,7 @@ function serviceDetails(change: ServiceChange, keepsVolumes: boolean): string[] 
   if (action === 'run') return ['job'];
   const isResized = action !== 'create' && count !== countBefore;
   const size =
-    role === 'plain' && !isResized
+    role === 'plain' && !isResized && count <= 1
       ? 'container'
       : `${isResized ? `${countBefore} -> ` : ''}${counted(count, role === 'plain' ? 'container' : 'node')}`;
   return [

@@ -1,5 +1,6 @@
 /** Actions on one container. */
 
+import { runPostStart, runPreStop } from './container-hooks.ts';
 import { allContainers } from '../cluster/cluster.ts';
 import { killedText } from '../cluster/exits.ts';
 import { collectSecrets, secretAccess, secretPath } from '../cluster/secrets.ts';
@@ -113,20 +114,30 @@ export async function start(container: FoundContainer, context: StepContext): Pr
   const missing = endpoints.slice(1).filter(({ network }) => !container.networks.includes(network));
   await prepare(id, container, missing, context);
   await context.engine.start(id);
+  await afterStart(container, context);
   context.progress.done(
     displayName(container),
     container.state === 'created' && spec ? `started from ${shortImage(spec.image)}` : 'started',
   );
 }
 
+/** A container starts with new namespaces, and those that shared its old ones have to follow it. */
+async function afterStart(container: FoundContainer, context: StepContext): Promise<void> {
+  await runPostStart(container, context);
+  const sharing = plainContainers(context).filter(({ peerIds }) => peerIds?.includes(container.id));
+  for (const each of (await refreshed(sharing, context)).filter(isLive)) await stopAndStart(each, context);
+}
+
 /** Stops a container, which drains it. @returns a summary for the progress line; empty if it was not running */
-export async function stop(container: FoundContainer, { engine, progress }: DeployContext): Promise<string> {
+export async function stop(container: FoundContainer, context: DeployContext): Promise<string> {
+  const { engine, progress } = context;
   const { id, role } = container;
   // The engine would start one that is restarting again, alongside its successor.
   if (container.state === 'restarting') await engine.stop(id);
   // A leaving worker may have been killed while no command was waiting for it.
   if (!isLive(container) && !isLeaving(container)) return '';
   progress.waiting(`${displayName(container)} to finish its requests and stop`);
+  await runPreStop(container, context);
   await engine.stop(id);
   const life = await engine.life(id);
   const { exitCode } = life;
@@ -141,6 +152,7 @@ export async function stopAndStart(container: FoundContainer, context: StepConte
   await stop(container, context);
   await restoreRestartPolicy(container, context);
   await context.engine.start(container.id);
+  await afterStart(container, context);
   context.progress.done(container.node, 'restarted');
 }
 

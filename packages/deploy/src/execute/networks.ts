@@ -46,6 +46,20 @@ export async function createNetwork({ name, engine }: Cluster): Promise<void> {
   await engine.createNetwork(name, { [CLUSTER_LABEL]: name });
 }
 
+/** A network that stays behind does no harm, and the next deploy tries again. */
+export async function removeUnusedNetwork({ id, name }: EngineNetwork, { engine, progress }: DeployContext): Promise<void> {
+  try {
+    // The engine would remove the network of a stopped container, which could then not start.
+    const members = (await engine.containers()).filter(({ networks }) => networks.includes(name));
+    const users = members.length > 0 ? members.map((each) => each.name) : await engine.networkUsers(id);
+    if (users.length === 0) await engine.removeNetwork(id);
+    else progress.warn(`the network ${name} was kept, because it is in use by ${users.join(', ')}.`);
+  } catch (error) {
+    if (!(error instanceof CliError) || error.code !== 'ENGINE_FAILED') throw error;
+    progress.warn(`the network ${name} was kept: ${error.message}`);
+  }
+}
+
 /** The sidecars of a container. */
 export function appSidecars(app: string, containers: readonly FoundContainer[]): FoundContainer[] {
   return containers.filter(({ spec }) => spec?.app?.name === app);

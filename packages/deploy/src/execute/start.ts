@@ -1,5 +1,6 @@
 /** The operations that bring containers up. */
 
+import { runPostStart } from './container-hooks.ts';
 import { all } from '../model/async.ts';
 import type { DesiredContainer } from '../model/container.ts';
 import { CliError, type CliErrorCode } from '../model/errors.ts';
@@ -61,6 +62,7 @@ export async function startAll(
       throw error;
     }
     progress.done(container.node, `started from ${shortImage(container.spec.image)}`);
+    await runPostStart({ ...container, id }, context);
   });
   await all(await refreshed(existing, context), (each) => start(each, context));
 }

@@ -14,7 +14,7 @@ import { runSettingsDifferences } from './run-settings.ts';
 
 /** Describes how a container differs from the desired one. The result is empty if it is up to date. */
 export function differences(
-  { spec, imageId }: Pick<FoundContainer, 'spec' | 'imageId'>,
+  { spec, imageId, losesPeer }: Pick<FoundContainer, 'losesPeer' | 'spec' | 'imageId'>,
   desired: Pick<DesiredContainer, 'spec' | 'imageId'>,
 ): string[] {
   if (!spec) return ['unreadable label'];
@@ -36,6 +36,7 @@ export function differences(
   if (spec.isFromFile !== desired.spec.isFromFile) changes.push('managed by the app file');
   if (!isDeepStrictEqual(spec.beforeDeploy, desired.spec.beforeDeploy)) changes.push('before-deploy');
   if (spec.isJob !== desired.spec.isJob) changes.push('runs to completion');
+  if (losesPeer) changes.push('it shares a container that is replaced');
   changes.push(...extraDifferences(spec.extras, desired.spec.extras));
   return [...changes, ...runSettingsDifferences(spec, desired.spec)];
 }

@@ -81,6 +81,8 @@ export const extraSettings = v.object({
   ports: v.exactOptional(v.array(publishedPort)),
   restartPolicy: v.exactOptional(v.string()),
   init: v.exactOptional(v.boolean()),
+  /** A reverse proxy that discovers containers reads these. */
+  exposedPorts: v.exactOptional(words),
   postStart: v.exactOptional(v.array(containerHook)),
   preStop: v.exactOptional(v.array(containerHook)),
   /** It has several containers, each with its own host name. */
@@ -97,6 +99,8 @@ export function extraDifferences(before: ExtraSettings = {}, after: ExtraSetting
     (field) => !isDeepStrictEqual(before.hostConfig?.[field], after.hostConfig?.[field]),
   );
   return names
+    // Earlier versions did not store them, and an upgrade must not recreate a database.
+    .filter((name) => name !== 'exposedPorts' || before.exposedPorts)
     .filter((name) => !isDeepStrictEqual(before[name], after[name]))
     .flatMap((name) => (name === 'hostConfig' ? fields : name))
     .map((name) => name.replace(/(?<=[a-z])(?=[A-Z])/g, ' ').toLowerCase());

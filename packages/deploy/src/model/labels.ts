@@ -23,6 +23,7 @@ const SERVICE_LABEL = 'rollcall.service';
 const SPEC_LABEL = 'rollcall.spec';
 const SLOT_LABEL = 'rollcall.place';
 const FINISHING_LABEL = 'rollcall.finishing';
+const PEERS_LABEL = 'rollcall.peers';
 const PLACEHOLDER_LABEL = 'rollcall.memory';
 
 const port = v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(65_535));
@@ -101,12 +102,14 @@ export function instanceLabels({
   node,
   slot,
   finishing,
+  peers,
   isPlaceholder,
-}: Pick<DesiredContainer, 'node' | 'slot' | 'finishing' | 'isPlaceholder'>): Record<string, string> {
+}: Pick<DesiredContainer, 'peers' | 'node' | 'slot' | 'finishing' | 'isPlaceholder'>): Record<string, string> {
   return {
     [NODE_LABEL]: node,
     ...(slot !== undefined && { [SLOT_LABEL]: slot }),
     ...(finishing && { [FINISHING_LABEL]: finishing }),
+    ...(peers && { [PEERS_LABEL]: Object.values(peers).join() }),
     ...(isPlaceholder && { [PLACEHOLDER_LABEL]: 'true' }),
   };
 }
@@ -170,10 +173,12 @@ function labeledContainers(cluster: string, all: readonly EngineContainer[]): Fo
     } = parsed.output;
     const { id, name, imageId, state, createdAt, networks, mounts } = container;
     const known = { id, name, node, role, service, imageId, state, createdAt, networks, mounts, spec, slot };
+    const peerIds = container.labels[PEERS_LABEL]?.split(',');
     const held = container.labels[HELD_PORTS_LABEL];
     return [
       {
         ...known,
+        ...(peerIds && { peerIds }),
         ...(container.host !== undefined && { host: container.host }),
         ...(finishing && { finishing }),
         ...(placeholder !== undefined && { isPlaceholder: true as const }),

@@ -38,3 +38,11 @@ export const serviceNetwork = v.object({
 
 export type NetworkDefinition = v.InferOutput<typeof definition>;
 export type ServiceNetwork = v.InferOutput<typeof serviceNetwork>;
+
+/** The label of a network that a service defines. */
+export const DEFINITION_LABEL = 'rollcall.network';
+
+/** The value of that label. Parsing puts the keys in a fixed order. */
+export function definitionText(network: NetworkDefinition): string {
+  return JSON.stringify(v.parse(definition, network));
+}

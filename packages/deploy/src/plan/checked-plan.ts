@@ -31,7 +31,7 @@ export async function checkedPlan(desired: DesiredApp, context: DriverContext): 
   ]);
   const planned = plan(observed, desired, { watchMs, scheduler });
   const { create, start } = startedBy(planned.steps);
-  if (desired.workloads || create.length > 0) requireOwnNetwork(observed.network, context.name);
+  if (desired.workloads || create.length > 0) requireOwnNetwork(observed.networks.find(({ name }) => name === context.name), context.name);
   requireFreeNames(create, context);
   const specs = [...create, ...start, ...serviceChanges(planned.changes).filter(isDeployed)].flatMap(
     ({ spec }) => spec ?? [],

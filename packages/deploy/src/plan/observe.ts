@@ -1,3 +1,5 @@
+import type { EngineContainer } from '../model/engine-container.ts';
+import { markLostPeers } from './peers.ts';
 import { allContainers, type Cluster } from '../cluster/cluster.ts';
 import { finishedIds, markFinished } from '../cluster/finished.ts';
 import { isDrained, readStatuses, workerState } from '../cluster/node-status.ts';
@@ -21,7 +23,12 @@ export interface Observed {
   readonly containers: readonly FoundContainer[];
   /** Replaced workers that were still in a job. */
   readonly leaving: readonly FoundContainer[];
-  readonly network: EngineNetwork | undefined;
+  /** The cluster's name. */
+  readonly cluster: string;
+  /** All containers and networks of the engine. */
+  readonly all: readonly EngineContainer[];
+  readonly networks: readonly EngineNetwork[];
+  readonly missingVolumes: readonly string[];
   /** The jobs whose last run did not succeed. */
   readonly failedJobs: ReadonlySet<string>;
   /** The running nodes that serve no requests, in services that are being scaled down. */
@@ -37,11 +44,12 @@ export interface Observed {
 export async function observe(desired: DesiredApp, context: DeployContext): Promise<Observed> {
   const { name, engine } = context;
   const { workloads = [], balancers = [], sidecars = [] } = desired;
-  const [containers, finished, network, failedJobs, unavailable, finishing, stoodIn, usesHolders] =
+  const [containers, finished, networks, missingVolumes, failedJobs, unavailable, finishing, stoodIn, usesHolders] =
     await Promise.all([
       withEqualImages(allContainers(context), [...balancers, ...workloads, ...sidecars], engine),
       finishedIds(plainContainers(context), engine),
-      engine.network(name),
+      engine.networks(),
+    findMissingVolumes(desired, context),
       all(workloads, (each) => failedJob(each, context)),
       all(workloads, (each) => unavailableNodes(each, context)),
       finishingWorkers(context),
@@ -49,15 +57,24 @@ export async function observe(desired: DesiredApp, context: DeployContext): Prom
       supportsHolders(desired, context),
     ]);
   return {
-    containers: markFinished(containers, finished),
+    containers: markLostPeers(markFinished(containers, finished), workloads),
     leaving: leavingContainers(context),
-    network,
+    cluster: name,
+    all: context.all,
+    networks,
+    missingVolumes,
     failedJobs: new Set(failedJobs.flat()),
     unavailable: new Set(unavailable.flat()),
     finishing: new Set(finishing),
     isStoodIn: stoodIn,
     usesHolders,
   };
+}
+
+async function findMissingVolumes({ volumes = [] }: DesiredApp, cluster: Cluster): Promise<string[]> {
+  const mounted = new Set(cluster.all.flatMap(({ mounts }) => mounts.map(({ source }) => source)));
+  const missing = await all(volumes, async ({ name }) => (mounted.has(name) || (await cluster.engine.volumes.exists(name)) ? [] : [name]));
+  return missing.flat();
 }
 
 async function failedJob(workload: Workload, cluster: Cluster): Promise<string[]> {

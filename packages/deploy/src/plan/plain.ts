@@ -1,5 +1,6 @@
-/** Plain containers run their image as it is. There is never more than one running for a service. */
+/** Plain containers run their image as it is. There is never more than one running in a slot. */
 
+import { groupBySlot } from '../model/nodes.ts';
 import { followToExit, untilCompleted } from '../execute/job.ts';
 import { type DesiredContainer, type FoundContainer, isLive } from '../model/container.ts';
 import { differences } from '../model/differences.ts';
@@ -8,21 +9,34 @@ import { createAhead, stopFirst } from './replacement.ts';
 import { call, type Operation, removal, type Step } from './steps.ts';
 import { UNRESOLVED, type Workload } from './workload.ts';
 
+/** Replicas are replaced one at a time, and additional ones start together. */
+export function planPlain(workload: Workload, found: readonly FoundContainer[], names: Names, mustBeHealthy: boolean): Step[] {
+  const { count } = workload;
+  const slots = groupBySlot(found).map(({ first, more }) => [first, ...more]);
+  const steps = (containers: readonly FoundContainer[]) => planSlot(workload, containers, names, mustBeHealthy);
+  if (count === 1 && slots.length <= 1) return steps(found);
+  const branches = Array.from({ length: Math.max(0, count - slots.length) }, () => steps([]));
+  return [
+    ...removal(slots.slice(count).flat(), `scaled to ${count}`),
+    ...slots.slice(0, count).flatMap(steps),
+    ...(branches.length > 0 ? [{ operations: [{ do: 'together', branches } as const] }] : []),
+  ];
+}
+
 /**
- * Starts or replaces the container of a service, and waits until it is ready. A job runs to completion.
+ * Starts or replaces one container of a service, and waits until it is ready. A job runs to completion.
  *
  * The old container is removed only when the new one is ready. So an interruption never loses its anonymous volumes,
  * and a failure restarts it.
  *
  * @param mustBeHealthy another service depends on it with `service_healthy`
  */
-export function planPlain(
-  { service, count, spec, imageId = UNRESOLVED, isUnverified }: Workload,
+function planSlot(
+  { service, spec, imageId = UNRESOLVED, isUnverified }: Workload,
   found: readonly FoundContainer[],
   names: Names,
   mustBeHealthy: boolean,
 ): Step[] {
-  if (count === 0) return removal(found, 'scaled to 0');
   const successor = (): DesiredContainer => {
     const node = names.take(defaultPrefix(service));
     return { node, role: 'plain', spec, imageId, ...(found[0] && { slot: found[0].slot }) };
@@ -55,7 +69,9 @@ export function planPlain(
       },
     }),
     ...(previous &&
-      !previous.isFinished && {
+      !previous.isFinished &&
+// Without its peer, it cannot start again. The rollback of the app replaces both.
+!previous.losesPeer && {
         rollback: {
           operations: [
             { do: 'retire', containers: [container, ...others] },

@@ -1,13 +1,14 @@
+import { planNetworks, sharingNotes } from './networks.ts';
 import { finishJobs } from '../execute/job.ts';
 import { createNetwork, ensureIpv6Network } from '../execute/networks.ts';
 import { all } from '../model/async.ts';
 import { isLive } from '../model/container.ts';
 import { distinctVolumes } from '../model/mounts.ts';
 import { Names } from '../model/names.ts';
-import { acceptsRemoteIpv6 } from '../model/networks.ts';
+import { acceptsRemoteIpv6, ipv6NetworkName } from '../model/networks.ts';
 import { keptVolumesText, unusedVolumes } from '../volumes/unused.ts';
 import { planSidecars } from './balancers.ts';
-import { type Change, planChanges } from './changes.ts';
+import { type Change, otherChange, planChanges } from './changes.ts';
 import type { DesiredApp } from './desired.ts';
 import { planFiles } from './files.ts';
 import type { Observed } from './observe.ts';
@@ -43,9 +44,14 @@ export function plan(
   } = desired;
   const { containers, leaving, failedJobs } = observed;
   const names = new Names([...containers, ...leaving].map(({ node }) => node));
+  const networks = planNetworks({ desired, observed, scheduler });
   const planning = { desired, observed, scheduler, watchMs, names };
   const differing = planChanges(workloads, obsolete, containers, failedJobs);
+  const changing = workloads.filter((each) => differing.some((change) => isSameService(change, each)));
+  const notes = sharingNotes(changing, planning);
   const main = [
+    ...networks.first,
+    ...(notes.length > 0 ? [{ changes: notes, operations: [] }] : []),
     ...planServices(differing, planning),
     ...planSidecars(sidecars, observed),
     ...planRestart(planning),
@@ -54,13 +60,13 @@ export function plan(
   ];
   if (teardown) return asPlan([planTeardown(teardown, main, scheduler)]);
 
-  const changing = workloads.filter((each) => differing.some((change) => isSameService(change, each)));
   const changes = changesIn(main);
   return asPlan([
     ...(scheduler?.prepare() ?? []),
     ...(record
       ? [{ operations: [call('begin', () => record.begin(changes))], release: 'begin' as const }]
       : []),
+    ...networks.subnets,
     ...(changes.length > 0
       ? [...preparation(main, changing, planning), ...main, ...volumeReport(planning)]
       : main),
@@ -68,6 +74,7 @@ export function plan(
       ? [{ operations: [call('commit', (context) => record.commit(context))], release: 'commit' as const }]
       : []),
     ...(scheduler?.settle() ?? []),
+    ...networks.last,
   ]);
 }
 
@@ -84,7 +91,14 @@ function preparation(
   const { create, start } = startedBy(main);
   const specs = [...create, ...start].flatMap(({ spec }) => spec ?? []);
   const needsIpv6 = specs.some(({ published }) => published && acceptsRemoteIpv6(published));
-  const needsNetwork = specs.length > 0 && !observed.network && !scheduler;
+  const { cluster, missingVolumes } = observed;
+  const isMissing = (network: string) => !observed.networks.some(({ name }) => name === network);
+  const needsNetwork = specs.length > 0 && isMissing(cluster) && !scheduler;
+  const networks = [...(needsIpv6 ? [ipv6NetworkName(cluster)] : []), ...(needsNetwork || scheduler ? [cluster] : [])];
+  const changes = [
+    ...missingVolumes.map((name) => otherChange('create', `the volume ${name}`)),
+    ...networks.filter(isMissing).map((name) => otherChange('create', `the network ${name}`)),
+  ];
   const operations = [
     // No change may stop a database in the middle of an interrupted command's migration.
     ...(whole || restart ? [call('finish jobs', finishJobs)] : []),
@@ -99,7 +113,7 @@ function preparation(
   ];
   const finished = observed.leaving.filter((each) => !isLive(each));
   return [
-    { operations },
+    { changes, operations },
     ...planFiles(desired, changing, observed),
     ...removal(finished, 'its job has finished'),
     ...(scheduler?.deliver(changing) ?? []),

@@ -1,12 +1,14 @@
 /** Plans `rollcall down`. */
 
+import { runPreStop } from '../execute/container-hooks.ts';
+import { DEFINITION_LABEL } from '../model/network-settings.ts';
 import { allContainers, type Cluster } from '../cluster/cluster.ts';
 import { killedText } from '../cluster/exits.ts';
 import { clearPending } from '../cluster/pending.ts';
 import type { DeployContext } from '../context.ts';
 import type { EngineNetwork } from '../engine/engine.ts';
 import { removeUnusedHolders } from '../execute/holders.ts';
-import { disconnectApps } from '../execute/networks.ts';
+import { disconnectApps, removeUnusedNetwork } from '../execute/networks.ts';
 import { all } from '../model/async.ts';
 import { type FoundContainer, isLive } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
@@ -96,7 +98,7 @@ function clusterRemoval(
     // This comes last, because the next run finds an interrupted cluster by its network.
     ...networks.map((network) => ({
       changes: [otherChange('remove', network.name, 'network')],
-      operations: [call('remove network', (context) => removeNetwork(network, context))],
+      operations: [call('remove network', (context) => (DEFINITION_LABEL in network.labels ? removeUnusedNetwork : removeNetwork)(network, context))],
     })),
   ];
 }
@@ -128,11 +130,13 @@ function roleRemoval(
 /** Unlike the `remove` operation, this keeps no logs: they would be discarded with the history. */
 async function stopAndRemove(
   containers: readonly (FoundContainer | Pick<FoundContainer, 'id' | 'node'>)[],
-  { engine, progress }: DeployContext,
+  context: DeployContext,
 ): Promise<void> {
+  const { engine, progress } = context;
   if (containers.length > 0) progress.waiting(`${containers.map(({ node }) => node).join(', ')} to stop`);
   await all(containers, async (container) => {
     const { id, node } = container;
+    if ('role' in container) await runPreStop(container, context);
     await engine.stop(id);
     // A leaving worker belongs to the command that waits for it, which may have removed it by now.
     if ('role' in container && container.role === 'backend' && isLive(container) && !isLeaving(container)) {

@@ -14,7 +14,10 @@ export function planFor(
   const observed: Observed = {
     containers,
     leaving: [],
-    network: undefined,
+    cluster: 'rollcall',
+    all: [],
+    networks: [{ id: 'rollcall', name: 'rollcall', labels: {} }],
+    missingVolumes: [],
     failedJobs: new Set(),
     unavailable: new Set(),
     finishing: new Set(),

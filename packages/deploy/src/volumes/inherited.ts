@@ -20,6 +20,8 @@ export function inheritedVolumes(
     if (spec.extras?.mountedFiles?.[path]) return false;
     const configured = spec.volumes?.[path];
     if (configured !== undefined) return configured === path;
+    // The volume may belong to another container.
+    if (predecessor.spec?.extras?.hostConfig?.['VolumesFrom'] && !imageVolumes.includes(path)) return false;
     // The engine cannot list the volumes of an image that it has deleted, but the predecessor shows them.
     const isOfSameImage = predecessor.imageId === imageId && predecessor.spec?.volumes?.[path] === undefined;
     return spec.tmpfs?.[path] === undefined && (imageVolumes.includes(path) || isOfSameImage);

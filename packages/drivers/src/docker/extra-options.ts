@@ -50,7 +50,7 @@ export function plainOptions({ spec, finishing, watchedCommand }: DesiredContain
       ...(command && { Cmd: [...command] }),
       ...(watchedCommand && { Entrypoint: [...watchedCommand], Cmd: [] }),
       ...(tty && { Tty: true, OpenStdin: stdinOpen }),
-      ExposedPorts: Object.fromEntries(ports.map(({ target }) => [target, {}])),
+      ExposedPorts: Object.fromEntries([...ports.map(({ target }) => target), ...(extras.exposedPorts ?? [])].map((port) => [port, {}])),
       ...(stopSignal !== undefined && { StopSignal: stopSignal }),
       StopTimeout: stopSeconds,
     },
