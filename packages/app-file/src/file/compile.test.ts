@@ -121,20 +121,17 @@ describe('a service without x-rollcall', () => {
 });
 
 it.each<[object, object, string]>([
-  [web({ devices: ['/dev/a'] }), {}, 'services.web.devices is not supported'],
+  [web({ network_mode: 'host' }), {}, 'services.web.network_mode is not supported: only a plain container'],
   [web({ pre_start: [{}] }), {}, 'services.web.pre_start is not supported: use x-rollcall.before-deploy'],
-  [web({ deploy: { placement: { constraints: [] } } }), {}, 'services.web.deploy.placement is not supported'],
   [
     web({ volumes: [{ type: 'volume', target: '/a', volume: { subpath: '../b' } }] }),
     {},
     'volumes.volume.subpath must be',
   ],
   [web({ restart: 'never' }), {}, 'services.web.restart must be no, always'],
-  [web({ links: ['db:database'] }), {}, 'services.web.links is not supported with an alias'],
   [web({ environment: { ROLLCALL_ROUTE: '/' } }), {}, 'ROLLCALL_ROUTE is not allowed: use x-rollcall.route'],
   [web({ labels: { 'rollcall.role': 'a' } }), {}, 'services.web.labels has rollcall.role'],
   [web({ configs: [{ source: 'a', mode: '0999' }] }), {}, 'services.web.configs.mode must be a file mode'],
-  [web({ logging: { driver: 'none' } }), {}, 'services.web.logging.driver cannot be none'],
   [web({}, { rout: '/' }), {}, 'services.web.x-rollcall.rout is unknown; did you mean route?'],
   [web({}, { route: ['a.test'] }), {}, 'x-rollcall.route must be one string'],
   [
@@ -152,7 +149,7 @@ it.each<[object, object, string]>([
     {},
     'services.api.x-rolcall is unknown; did you mean x-rollcall?',
   ],
-  [{ ...web(), db: { image: 'a', scale: 2 } }, {}, 'services.db.scale cannot exceed 1'],
+  [{ ...web(), db: { image: 'a', scale: 2, ports: [{ target: 1, published: '1' }] } }, {}, 'services.db.scale cannot exceed 1'],
   [{ ...web(), ha: { image: 'a' } }, {}, 'services.ha is reserved'],
   [
     { ...web({}, { route: '/' }), api: web({}, { route: '/' }).web },
@@ -160,7 +157,6 @@ it.each<[object, object, string]>([
     'has /, which is also a route of web',
   ],
   [{ db: { image: 'a' } }, {}, 'services has no service with x-rollcall'],
-  [web(), { networks: { back: { name: 'shop_back' } } }, 'networks.back is not supported'],
   [web(), { secrets: { key: { external: true } } }, 'secrets.key.external is not supported'],
   [web(), { 'x-rollcall': { host: 'http://a b' } }, 'x-rollcall.host must be an address'],
   [web(), { 'x-rollcall': { 'https-port': 8443 } }, 'x-rollcall.https-port requires https: true'],
@@ -171,14 +167,14 @@ it.each<[object, object, string]>([
 
 it('reports all problems at once, each with the file that has the key', () => {
   const files = [
-    { path: '/app/compose.yaml', text: 'x-a: &a {pid: host}\nservices: {web: {<<: *a, x-rollcall: {}}}' },
-    { path: '/app/staging.yaml', text: 'services: {web: {ipc: host}}\nx-rollcall: {region: 1}' },
+    { path: '/app/compose.yaml', text: 'x-a: &a {models: a}\nservices: {web: {<<: *a, x-rollcall: {}}}' },
+    { path: '/app/staging.yaml', text: 'services: {web: {provider: a}}\nx-rollcall: {region: 1}' },
   ];
-  const { problems } = compile(web({ pid: 'host', ipc: 'host' }), parse('x-rollcall: {region: 1}'));
+  const { problems } = compile(web({ models: 'a', provider: 'a' }), parse('x-rollcall: {region: 1}'));
   expect(problemLines(problems, files, '/app')).toEqual([
     expect.stringMatching(/^staging.yaml: x-rollcall.region is unknown; the keys are host, /),
-    'compose.yaml: service web: pid is not supported: remove it',
-    'staging.yaml: service web: ipc is not supported: remove it',
+    'compose.yaml: service web: models is not supported: remove it',
+    'staging.yaml: service web: provider is not supported: remove it',
   ]);
 });
 
