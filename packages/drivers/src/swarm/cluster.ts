@@ -1,6 +1,6 @@
 /** Creates, cleans up and removes what a cluster has in its Swarm besides nodes. */
 
-import { all, CLUSTER_LABEL, CLUSTER_LABEL, CliError, socketsVolume } from '@rollcall/deploy';
+import { all, CLUSTER_LABEL, CliError, socketsVolume } from '@rollcall/deploy';
 import { certificatesVolume } from '../docker/create-options.ts';
 import type { SwarmContext } from './context.ts';
 import { SETTINGS_KEY } from './engine/swarm-engine.ts';
