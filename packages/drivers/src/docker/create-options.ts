@@ -10,6 +10,7 @@ import {
   type Published,
   type RunSettings,
   type Spec,
+  variablesOf,
   shortId,
   stopSeconds,
 } from '@rollcall/deploy';
@@ -44,6 +45,7 @@ export function createOptions(cluster: string, container: DesiredContainer, defa
     ...(hasApp && Hostname !== node && { ROLLCALL_NODE: node }),
     ...(hasApp && spec.extras?.stopSignal && { X_ROLLCALL_STOP_SIGNAL: signalForS6(spec.extras.stopSignal) }),
     ...(hasApp && releaseVariable(container)),
+    ...(hasApp && !('HOSTNAME' in variablesOf(defaults.image)) && hostnameVariable(cluster, container)),
     ...env,
     ...(!plain && serviceVariables(spec)),
     ...httpsVariables(published),
@@ -94,6 +96,14 @@ function hostnameOf({ node, role, spec, oneOff }: DesiredContainer): string | un
   if (oneOff || (role !== 'plain' && !isNamedWorker(spec))) return node;
   // Some databases store data under their host name, so it does not change with the container.
   return hostname ?? (role === 'plain' && !replicated ? spec.service : node);
+}
+
+/**
+ * Servers such as that of Next.js listen on $HOSTNAME, which would resolve to the address in any of a node's networks.
+ * Docker resolves NAME.NETWORK only in that network.
+ */
+function hostnameVariable(cluster: string, { node, spec, oneOff }: DesiredContainer): Environment {
+  return spec.extras?.networks && !oneOff && !isNamedWorker(spec) ? { HOSTNAME: `${node}.${cluster}` } : {};
 }
 
 function hostSettings({ memory, cpus, shmSize, readOnly, hosts, capabilities, ulimits }: RunSettings) {
