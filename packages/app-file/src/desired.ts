@@ -65,6 +65,7 @@ export async function desiredApp(
     balancerSpecs(app, project, cluster),
     requireUsableVolumes(app, cluster),
   ]);
+  for (const warning of completed.warnings) host.progress.warn(warning);
   const specsOf = (role: string) => completed.specs.filter((_, index) => app.services[index]?.role === role);
   const named = withServiceNames({
     services: specsOf('backend'),
@@ -120,7 +121,7 @@ async function completeSpecs(
   loaded: LoadedApp,
   images: ReadonlyMap<string, PreparedImage>,
   cluster: Cluster,
-): Promise<{ specs: Spec[]; secrets: SecretTexts; copies: Copy[] }> {
+): Promise<{ specs: Spec[]; warnings: string[]; secrets: SecretTexts; copies: Copy[] }> {
   const { app, project, contents, configs } = loaded;
   const completing = app.services.map(async (each) => {
     const { service } = each;
@@ -138,7 +139,8 @@ async function completeSpecs(
   const secrets = new Map(completed.flatMap(({ texts }) => [...texts]));
   const specs = completed.map(({ spec }) => spec);
   const ownerOf = (service: string) => fileOwner(service, loaded, images);
-  return { ...withCopies(specs, { cluster: app.name, configs, secrets, ownerOf }), secrets };
+  const warnings = completed.flatMap(({ warning }) => warning ?? []);
+  return { ...withCopies(specs, { cluster: app.name, configs, secrets, ownerOf }), secrets, warnings };
 }
 
 /** Undefined for root. */

@@ -10,7 +10,10 @@ export interface AppSpecs {
   readonly balancers: readonly Spec[];
 }
 
-/** Lets an app's containers call its services by name through the balancers. The order of the specs is kept. */
+/**
+ * Lets an app's containers call its services by name through the balancers. The order of the specs is kept. Only
+ * balancers without name holders need the lists of names; otherwise, the plan drops them.
+ */
 export function withServiceNames({ services, plain, balancers }: AppSpecs): AppSpecs {
   const serviceNames = services.flatMap((spec) => (hasPort(spec) ? (spec.service ?? []) : [])).sort();
   const withRoute = (spec: Spec): Spec =>

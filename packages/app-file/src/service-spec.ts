@@ -1,10 +1,13 @@
 /** Completes the spec of a service with what depends on its image and on its running nodes. */
+
 import { resolve } from 'node:path';
 import {
   CliError,
   type Environment,
   exposedPorts,
   type ImageConfig,
+  NO_PORT,
+  OTHER_PORTS,
   type Spec,
   TITLE,
   variablesOf,
@@ -15,6 +18,7 @@ import type { AppService } from './file/app.ts';
 import { EXTENSION } from './file/extension.ts';
 import type { Problem } from './file/problems.ts';
 import type { PreparedImage } from './images/images.ts';
+import { MAX_OTHER_PORTS, otherPorts } from './name-ports.ts';
 import { withSettings } from './settings/service-settings.ts';
 
 const SETTINGS = 'ROLLCALL_SET';
@@ -35,7 +39,10 @@ export interface SpecInputs {
   readonly directory: string;
 }
 
-export function completeSpec(service: AppService, inputs: SpecInputs): { spec: Spec; problems: Problem[] } {
+export function completeSpec(
+  service: AppService,
+  inputs: SpecInputs,
+): { spec: Spec; problems: Problem[]; warning?: string } {
   const { image, secrets } = inputs;
   const problems: Problem[] = [];
   const reject = (keys: readonly string[], reason: string) =>
@@ -63,7 +70,14 @@ export function completeSpec(service: AppService, inputs: SpecInputs): { spec: S
     const why = exposed.length === 0 ? 'exposes no port' : `exposes several ports: ${exposed.join(', ')}`;
     reject([EXTENSION, 'port'], `is missing, and the image ${why}. Set the app's port, or none for a worker`);
   }
-  return { spec: { ...spec, env: port === undefined ? env : { ...env, [PORT]: port } }, problems };
+  if (port === undefined) return { spec: { ...spec, env }, problems };
+  // Port 80 leads to the main port unless the file declares it. Many images only inherit it.
+  const ofImage = exposedPorts(image.config ?? {}).filter((each) => each !== 80);
+  const declared = [...(service.declaredPorts ?? []), ...ofImage.map(String)];
+  const { ports, isTruncated } = otherPorts(port === NO_PORT ? [] : declared, port);
+  const warning = `${service.service} declares more than ${MAX_OTHER_PORTS} other ports, so other services can only call it at ${[port, ...ports].join(', ')}.`;
+  env = { ...env, [PORT]: port, ...(ports.length > 0 && { [OTHER_PORTS]: ports.join() }) };
+  return { spec: { ...spec, env }, problems, ...(isTruncated && { warning }) };
 }
 
 function imagePort(config: ImageConfig): string | undefined {

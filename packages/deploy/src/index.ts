@@ -84,6 +84,7 @@ export { isWrapped, MADE_FROM, parseWrapLabel, type WrapLabel, wrapLabels } from
 export { OTHERS_SERVE } from './execute/balancer-state.ts';
 export { createOneOff, refreshed } from './execute/containers.ts';
 export { execute, runSteps } from './execute/execute.ts';
+export { holderModel } from './execute/holders.ts';
 export { appSidecars } from './execute/networks.ts';
 export type { StepContext } from './execute/step-context.ts';
 export { all, type Clock, poll, systemClock, type Waiting, within } from './model/async.ts';
@@ -182,6 +183,15 @@ export {
   volumeTarget,
   writtenSources,
 } from './model/mounts.ts';
+export {
+  asNameHolder,
+  type DesiredName,
+  NAME_HOLDERS_LABEL,
+  type NameHolder,
+  nameHolderLabels,
+  nameHolderName,
+  OTHER_PORTS,
+} from './model/name-holders.ts';
 export { balancerName, CLUSTER_NAME_SYNTAX, isClusterName, STAND_IN } from './model/names.ts';
 export type { NetworkDefinition, ServiceNetwork } from './model/network-settings.ts';
 export {

@@ -1,5 +1,5 @@
 /** The apps that are deployed, and the host that they start on. */
-import { type ImageConfig, SERVICE_NAMES_LABEL } from '@rollcall/deploy';
+import { type ImageConfig, NAME_HOLDERS_LABEL, SERVICE_NAMES_LABEL } from '@rollcall/deploy';
 import { VERSION } from '@rollcall/drivers';
 import { MemoryHost } from './memory-host.ts';
 import { INIT } from './memory-images.ts';
@@ -76,6 +76,7 @@ const own = (name: string): ImageConfig => ({
   Labels: {
     'org.opencontainers.image.title': name,
     'org.opencontainers.image.version': VERSION,
+    [NAME_HOLDERS_LABEL]: 'supported',
     [SERVICE_NAMES_LABEL]: 'supported',
   },
 });

@@ -5,6 +5,8 @@ import {
   type Engine,
   entrypointOf,
   keptName,
+  nameHolderLabels,
+  nameHolderName,
   variablesOf,
 } from '@rollcall/deploy';
 import type { MemoryHost } from './memory-host.ts';
@@ -71,6 +73,14 @@ function containerEffects(host: MemoryHost): Effects<Engine> {
       keepImage(host, cluster, desired);
       return host.create(cluster, desired);
     },
+    createNameHolder(cluster, name, { imageId }) {
+      const labels = { ...host.images.get(imageId).config.Labels, ...nameHolderLabels(cluster, name) };
+      const id = host.reserve(nameHolderName(cluster, name.service), labels, imageId);
+      if (id === undefined) throw new CliError('ENGINE_FAILED', `${name.service} has a name holder`);
+      const networks = name.endpoints.slice(0, 1).map(({ network }) => network);
+      host.update(id, { networks, policy: 'unless-stopped' });
+      return id;
+    },
     start: (id) => host.start(id),
     remove: (id) => host.remove(id),
     removeVolume: (name) => host.removeVolume(name),
@@ -107,7 +117,10 @@ function containerEffects(host: MemoryHost): Effects<Engine> {
       return test ? { status: 'starting', command: test.slice(1), timeoutMs: 30_000 } : undefined;
     },
     networks: () => [...host.networks].map(([name, labels]) => ({ id: name, name, labels })),
-    networkUsers: (id) => host.all.filter(({ state, networks }) => state === 'running' && networks.includes(id)).map(({ name }) => name),
+    networkUsers: (id) =>
+      host.all
+        .filter(({ state, networks }) => state === 'running' && networks.includes(id))
+        .map(({ name }) => name),
     removeNetwork: (id) => void host.networks.delete(id),
     connect: (network, id) => host.update(id, { networks: [...host.get(id).networks, network] }),
     disconnect: (network, id) =>

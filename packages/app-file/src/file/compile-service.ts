@@ -101,7 +101,8 @@ function common(service: string, keys: CommonKeys, project: ProjectKeys, reject:
         service: name,
         mustBeHealthy: condition === 'service_healthy',
         // Compose adds `restart` for every link, but here a name outlives the container behind it.
-        ...(restart && !keys.links?.some((link) => link.split(':')[0] === name) && { restarts: true as const }),
+        ...(restart &&
+          !keys.links?.some((link) => link.split(':')[0] === name) && { restarts: true as const }),
       })),
     source: {
       service,
@@ -161,6 +162,10 @@ function nodeService(base: AppService, keys: NodeKeys, own: ServiceExtension, re
   return {
     ...base,
     role: 'backend',
+    declaredPorts: [
+      ...(keys.expose ?? []),
+      ...(keys.ports ?? []).map(({ target, protocol = 'tcp' }) => `${target}/${protocol}`),
+    ],
     spec: {
       ...base.spec,
       env,

@@ -4,6 +4,7 @@ import type { Endpoint } from '../model/endpoints.ts';
 import type { EngineContainer } from '../model/engine-container.ts';
 import type { ContainerHook } from '../model/extra-settings.ts';
 import type { Mount } from '../model/mounts.ts';
+import type { DesiredName } from '../model/name-holders.ts';
 import type { NetworkDefinition } from '../model/network-settings.ts';
 import type { HostFiles } from './host-files.ts';
 import type { ImageStore } from './image-store.ts';
@@ -164,6 +165,8 @@ export interface Engine extends ImageStore {
   create(cluster: string, container: DesiredContainer): Promise<string>;
   /** Creates a port holder from the image of a balancer, and does not start it. @returns its ID */
   createPortHolder(cluster: string, port: HostPort, balancer: DesiredContainer): Promise<string>;
+  /** The same for a name holder, in the first of its networks. */
+  createNameHolder(cluster: string, name: DesiredName, balancer: DesiredContainer): Promise<string>;
   putFile(id: string, file: FileForContainer): Promise<void>;
   /** The size of a file in bytes, which costs far less than reading it; undefined as for `readFile`. */
   fileSize(id: string, path: string): Promise<number | undefined>;

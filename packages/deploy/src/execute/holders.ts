@@ -1,10 +1,20 @@
-/** Starts and removes the port holders of a cluster's balancers. */
+/** Starts and removes the port holders and the name holders of a cluster. */
 
 import type { DeployContext } from '../context.ts';
 import { all } from '../model/async.ts';
-import { type FoundContainer, type HostPort, portsOf } from '../model/container.ts';
+import { type DesiredContainer, type FoundContainer, type HostPort, portsOf } from '../model/container.ts';
 import type { EngineContainer } from '../model/engine-container.ts';
+import { CliError } from '../model/errors.ts';
+import { msg, suggest } from '../model/message.ts';
+import {
+  type DesiredName,
+  type NameHolder,
+  nameHolders,
+  supportsNameHolders,
+  tooOldForNames,
+} from '../model/name-holders.ts';
 import { STAND_IN } from '../model/names.ts';
+import { newestBalancer } from '../model/nodes.ts';
 import { addressOf, type PortHolder, portHolders } from '../model/port-holders.ts';
 
 type Context = Pick<DeployContext, 'name' | 'engine' | 'read'>;
@@ -53,4 +63,38 @@ export async function removeUnusedHolders({ name, engine, read }: Context): Prom
   const used = cluster.containers.flatMap(({ heldPorts = [] }) => heldPorts.map(addressOf));
   const unused = portHolders(name, cluster.all).filter((holder) => !used.includes(addressOf(holder)));
   await all(unused, ({ id }) => engine.remove(id));
+}
+
+/** For a cluster whose balancers are gone. */
+export async function removeAllHolders({ name, engine, read }: Context): Promise<void> {
+  const cluster = await read();
+  await all([...portHolders(name, cluster.all), ...nameHolders(cluster)], ({ id }) => engine.remove(id));
+}
+
+/** The balancer whose image new name holders run. @throws CliError `IMAGE_UNFIT`, `NODE_DOWN` */
+export async function holderModel({ engine, read }: Context): Promise<DesiredContainer> {
+  const balancer = newestBalancer((await read()).containers);
+  if (!balancer)
+    throw new CliError('NODE_DOWN', 'the cluster has no balancer', {
+      advice: msg`Run ${suggest('deploy')}.`,
+    });
+  const { node, role, spec, imageId } = balancer;
+  const image = await engine.finishedImage(imageId);
+  if (image && !supportsNameHolders(image.config.Labels)) throw tooOldForNames(spec.image);
+  return { node, role, spec, imageId };
+}
+
+/** @param running a holder that only lacks some of the networks */
+export async function holdName(
+  name: DesiredName,
+  running: NameHolder | undefined,
+  context: Context,
+): Promise<void> {
+  const { engine } = context;
+  const id = running?.id ?? (await engine.createNameHolder(context.name, name, await holderModel(context)));
+  const missing = name.endpoints.filter(({ network }, index) =>
+    running ? !running.networks.includes(network) : index > 0,
+  );
+  for (const endpoint of missing) await engine.connect(endpoint.network, id, endpoint);
+  await engine.start(id);
 }

@@ -26,7 +26,8 @@ export function differences(
   if (variables.length > 0) changes.push(`environment: ${variables.join(', ')}`);
   if (!isDeepStrictEqual(spec.routes, routes)) changes.push(describeRouteChanges(spec.routes, routes));
   if (spec.service !== service) changes.push(`service ${spec.service} -> ${service}`);
-  if (!isDeepStrictEqual(spec.serviceNames, desired.spec.serviceNames))
+  // Without links, a container reaches every name holder.
+  if (spec.serviceNames && !isDeepStrictEqual(spec.serviceNames, desired.spec.serviceNames))
     changes.push('the services that it can call by name');
   // A balancer of an earlier version shares no ports, and need not be replaced for that alone.
   const sharesOthers = spec.sharedPorts && !samePublished(spec.sharedPorts, desired.spec.sharedPorts);

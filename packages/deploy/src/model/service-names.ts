@@ -1,7 +1,7 @@
 /** How containers are set up to call services by name. See docs/internals/balancer.md. */
-import type { Environment } from './container.ts';
+import type { Environment, Spec } from './container.ts';
 
-/** The network alias of the balancers that serve calls by name. */
+/** The balancers' network alias, to which containers from before the name holders have a link for each service. */
 export const BALANCERS_ALIAS = 'rollcall-balancers';
 
 export const SERVICE_NAMES_ON: Environment = { ROLLCALL_SERVICE_NAMES: 'on' };
@@ -11,4 +11,8 @@ export const SERVICE_NAMES_LABEL = 'rollcall.service-names';
 
 export function servesNames(env: Environment): boolean {
   return env['ROLLCALL_SERVICE_NAMES']?.trim().toLowerCase() === 'on';
+}
+
+export function withoutLinks({ serviceNames: _names, initialServiceNames: _initial, ...spec }: Spec): Spec {
+  return spec;
 }

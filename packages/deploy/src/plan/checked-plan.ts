@@ -7,6 +7,7 @@ import { CliError } from '../model/errors.ts';
 import { CLUSTER_LABEL } from '../model/labels.ts';
 import { isDeployed, serviceChanges } from './changes.ts';
 import type { DesiredApp } from './desired.ts';
+import { withNameSupport } from './name-support.ts';
 import { observe } from './observe.ts';
 import { type Plan, plan } from './plan.ts';
 import { requireRunnable } from './require-runnable.ts';
@@ -23,15 +24,20 @@ export interface CheckedPlan extends Plan {
  *
  * @throws CliError `NAME_TAKEN`, `NETWORK_ABSENT`, `SECRET_ABSENT`, `USAGE`
  */
-export async function checkedPlan(desired: DesiredApp, context: DriverContext): Promise<CheckedPlan> {
+export async function checkedPlan(requested: DesiredApp, context: DriverContext): Promise<CheckedPlan> {
   const { engine, driver, watchMs } = context;
+  const desired = await withNameSupport(requested, context);
   const [observed, scheduler] = await Promise.all([
     observe(desired, context),
     driver.scheduler?.(desired, context),
   ]);
   const planned = plan(observed, desired, { watchMs, scheduler });
   const { create, start } = startedBy(planned.steps);
-  if (desired.workloads || create.length > 0) requireOwnNetwork(observed.networks.find(({ name }) => name === context.name), context.name);
+  if (desired.workloads || create.length > 0)
+    requireOwnNetwork(
+      observed.networks.find(({ name }) => name === context.name),
+      context.name,
+    );
   requireFreeNames(create, context);
   const specs = [...create, ...start, ...serviceChanges(planned.changes).filter(isDeployed)].flatMap(
     ({ spec }) => spec ?? [],

@@ -43,6 +43,8 @@ export interface DesiredApp {
   readonly copies?: readonly Copy[];
   /** The paths that the workloads mount, and that the engine's host lacks. */
   readonly dataPaths?: readonly DataPath[];
+  /** The services have name holders. `checkedPlan` sets this if the balancers support them. */
+  readonly holdsNames?: true;
   readonly traffic?: DesiredTraffic;
   readonly drainedHost?: { readonly name: string; readonly isDrained: boolean };
   /** Removes the whole cluster, or the service in `obsolete`. */

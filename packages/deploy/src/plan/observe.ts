@@ -1,5 +1,3 @@
-import type { EngineContainer } from '../model/engine-container.ts';
-import { markLostPeers } from './peers.ts';
 import { allContainers, type Cluster } from '../cluster/cluster.ts';
 import { finishedIds, markFinished } from '../cluster/finished.ts';
 import { isDrained, readStatuses, workerState } from '../cluster/node-status.ts';
@@ -9,12 +7,15 @@ import type { EngineNetwork } from '../engine/engine.ts';
 import { isStoodIn } from '../execute/in-place.ts';
 import { all } from '../model/async.ts';
 import { type FoundContainer, isLive } from '../model/container.ts';
+import type { EngineContainer } from '../model/engine-container.ts';
 import { leavingContainers, plainContainers } from '../model/labels.ts';
+import { type NameHolder, nameHolders } from '../model/name-holders.ts';
 import { balancerName } from '../model/names.ts';
 import { serviceNodes } from '../model/nodes.ts';
 import { supportsPortHolders } from '../model/port-holders.ts';
 import { withEqualImages } from '../releases/equal-images.ts';
 import type { DesiredApp } from './desired.ts';
+import { markLostPeers } from './peers.ts';
 import { containersOf, UNRESOLVED, type Workload } from './workload.ts';
 
 /** Everything that `plan` knows about a cluster. */
@@ -39,23 +40,33 @@ export interface Observed {
   readonly isStoodIn: boolean;
   /** The first balancer's next image supports port holders. */
   readonly usesHolders: boolean;
+  readonly nameHolders: readonly NameHolder[];
 }
 
 export async function observe(desired: DesiredApp, context: DeployContext): Promise<Observed> {
   const { name, engine } = context;
   const { workloads = [], balancers = [], sidecars = [] } = desired;
-  const [containers, finished, networks, missingVolumes, failedJobs, unavailable, finishing, stoodIn, usesHolders] =
-    await Promise.all([
-      withEqualImages(allContainers(context), [...balancers, ...workloads, ...sidecars], engine),
-      finishedIds(plainContainers(context), engine),
-      engine.networks(),
+  const [
+    containers,
+    finished,
+    networks,
+    missingVolumes,
+    failedJobs,
+    unavailable,
+    finishing,
+    stoodIn,
+    usesHolders,
+  ] = await Promise.all([
+    withEqualImages(allContainers(context), [...balancers, ...workloads, ...sidecars], engine),
+    finishedIds(plainContainers(context), engine),
+    engine.networks(),
     findMissingVolumes(desired, context),
-      all(workloads, (each) => failedJob(each, context)),
-      all(workloads, (each) => unavailableNodes(each, context)),
-      finishingWorkers(context),
-      isStoodIn(context.containers, context),
-      supportsHolders(desired, context),
-    ]);
+    all(workloads, (each) => failedJob(each, context)),
+    all(workloads, (each) => unavailableNodes(each, context)),
+    finishingWorkers(context),
+    isStoodIn(context.containers, context),
+    supportsHolders(desired, context),
+  ]);
   return {
     containers: markLostPeers(markFinished(containers, finished), workloads),
     leaving: leavingContainers(context),
@@ -66,6 +77,7 @@ export async function observe(desired: DesiredApp, context: DeployContext): Prom
     failedJobs: new Set(failedJobs.flat()),
     unavailable: new Set(unavailable.flat()),
     finishing: new Set(finishing),
+    nameHolders: nameHolders(context),
     isStoodIn: stoodIn,
     usesHolders,
   };
@@ -73,7 +85,9 @@ export async function observe(desired: DesiredApp, context: DeployContext): Prom
 
 async function findMissingVolumes({ volumes = [] }: DesiredApp, cluster: Cluster): Promise<string[]> {
   const mounted = new Set(cluster.all.flatMap(({ mounts }) => mounts.map(({ source }) => source)));
-  const missing = await all(volumes, async ({ name }) => (mounted.has(name) || (await cluster.engine.volumes.exists(name)) ? [] : [name]));
+  const missing = await all(volumes, async ({ name }) =>
+    mounted.has(name) || (await cluster.engine.volumes.exists(name)) ? [] : [name],
+  );
   return missing.flat();
 }
 

@@ -1,4 +1,3 @@
-import { planNetworks, sharingNotes } from './networks.ts';
 import { finishJobs } from '../execute/job.ts';
 import { createNetwork, ensureIpv6Network } from '../execute/networks.ts';
 import { all } from '../model/async.ts';
@@ -11,6 +10,7 @@ import { planSidecars } from './balancers.ts';
 import { type Change, otherChange, planChanges } from './changes.ts';
 import type { DesiredApp } from './desired.ts';
 import { planFiles } from './files.ts';
+import { planNetworks, sharingNotes } from './networks.ts';
 import type { Observed } from './observe.ts';
 import type { Planning } from './planning.ts';
 import { planRestart } from './restart.ts';
@@ -45,7 +45,13 @@ export function plan(
   const { containers, leaving, failedJobs } = observed;
   const names = new Names([...containers, ...leaving].map(({ node }) => node));
   const networks = planNetworks({ desired, observed, scheduler });
-  const planning = { desired, observed, scheduler, watchMs, names };
+  const nameHolders = observed.nameHolders.map((each) =>
+    // A holder that has lost a network is replaced, like one that has stopped.
+    each.networks.some((name) => networks.replaced.includes(name))
+      ? { ...each, state: 'exited' as const }
+      : each,
+  );
+  const planning = { desired, observed: { ...observed, nameHolders }, scheduler, watchMs, names };
   const differing = planChanges(workloads, obsolete, containers, failedJobs);
   const changing = workloads.filter((each) => differing.some((change) => isSameService(change, each)));
   const notes = sharingNotes(changing, planning);
@@ -94,7 +100,10 @@ function preparation(
   const { cluster, missingVolumes } = observed;
   const isMissing = (network: string) => !observed.networks.some(({ name }) => name === network);
   const needsNetwork = specs.length > 0 && isMissing(cluster) && !scheduler;
-  const networks = [...(needsIpv6 ? [ipv6NetworkName(cluster)] : []), ...(needsNetwork || scheduler ? [cluster] : [])];
+  const networks = [
+    ...(needsIpv6 ? [ipv6NetworkName(cluster)] : []),
+    ...(needsNetwork || scheduler ? [cluster] : []),
+  ];
   const changes = [
     ...missingVolumes.map((name) => otherChange('create', `the volume ${name}`)),
     ...networks.filter(isMissing).map((name) => otherChange('create', `the network ${name}`)),

@@ -1,5 +1,6 @@
 import type { FoundContainer } from '../model/container.ts';
-import type { Step } from './steps.ts';
+import type { DesiredName, NameHolder } from '../model/name-holders.ts';
+import type { Operation, Step } from './steps.ts';
 import type { Strategy, Workload } from './workload.ts';
 
 /**
@@ -13,8 +14,12 @@ export interface Scheduler {
   prepare(): Step[];
   /** Runs when all images are on the cluster's engine, and before any container changes. */
   deliver(changing: readonly Workload[]): Step[];
-  /** Changes the balancers, and announces that. */
-  balancers(): Step[];
+  /** Changes the balancers, and announces that. @param naming starts the first name holders, which need the new balancers */
+  balancers(naming: readonly Step[]): Step[];
+  readonly nameHolders: readonly NameHolder[];
+  /** Creates or replaces name holders. */
+  holdNames(names: readonly DesiredName[]): Operation;
+  releaseNames(holders: readonly NameHolder[]): Operation;
   update(workloads: readonly Workload[]): Step[];
   restart(containers: readonly FoundContainer[], strategy: Strategy): Step[];
   /** Returns no step for a service that it does not run. */

@@ -10,6 +10,7 @@ import { planBalancers } from './balancers.ts';
 import { asOneBatch, canShare } from './batches.ts';
 import type { ServiceChange } from './changes.ts';
 import type { DesiredApp } from './desired.ts';
+import { NamePlan } from './names.ts';
 import { planNodes } from './nodes.ts';
 import { planPlain } from './plain.ts';
 import type { Planning } from './planning.ts';
@@ -17,16 +18,24 @@ import { replacement } from './replacement.ts';
 import { restartSteps } from './restart.ts';
 import { type ChangeStage, planStages, type Stage } from './stages.ts';
 import { announced, call, namesOf, type Part, removal, type Step, startedBy } from './steps.ts';
-import { blocks, routeHolders } from './succession.ts';
+import { blocks, mayOverlap, routeHolders } from './succession.ts';
 import { type Branch, inTurns, splitStage } from './turns.ts';
 import { containersOf, isSameService, type ServiceKey, type Workload } from './workload.ts';
 
-export function planServices(changes: readonly ServiceChange[], planning: Planning): Step[] {
+export function planServices(differing: readonly ServiceChange[], planning: Planning): Step[] {
   const { desired, observed } = planning;
   const { workloads = [], whole } = desired;
+  const naming = new NamePlan(differing, planning);
+  const changes = [...differing, ...naming.restarts(workloads)];
+  const remove = (change: ServiceChange, why: 'replaced' | 'service removed') => [
+    ...removeService(change, why, planning),
+    ...naming.handOver(change),
+  ];
   const removals = new Set(changes.filter(({ action }) => action === 'remove'));
   // A balancer from `rollcall up` does not serve the names that hooks and dependencies use.
-  const hasBalancer = liveBalancers(observed.containers).some(({ spec }) => spec && servesNames(spec.env));
+  const hasBalancer =
+    !naming.needsBalancers &&
+    liveBalancers(observed.containers).some(({ spec }) => spec && servesNames(spec.env));
   const stages: Stage[] = whole
     ? planStages(workloads, changes, { hasBalancer, runsHooks: whole === 'deploy' })
     : [
@@ -40,29 +49,54 @@ export function planServices(changes: readonly ServiceChange[], planning: Planni
   const branches = stages.flatMap((stage, group): Branch[] => {
     if ('hookOf' in stage)
       return [{ steps: [hookStep(stage.hookOf)], workloads: [stage.hookOf], isJob: true }];
+    const overlapping = [...removals].filter(
+      (key) =>
+        naming.takesOver(key.service) &&
+        stage.workloads.some(
+          (each) => each.service === key.service && mayOverlap(containersOf(key, observed.containers), each),
+        ) &&
+        removals.delete(key),
+    );
     const blocking = [...removals].filter(
       (key) =>
         stage.workloads.some((each) => blocks(containersOf(key, observed.containers), each)) &&
         removals.delete(key),
     );
-    const making = blocking.flatMap((each) => removeService(each, 'replaced', planning));
+    const making = blocking.flatMap((each) => remove(each, 'replaced'));
     const awaitingRoutes = stage.workloads.flatMap((each) =>
       whole && routeHolders(each, unchanged).length > 0 ? [each.service] : [],
     );
     unchanged = unchanged.filter((each) => !stage.workloads.some(({ service }) => service === each.service));
     const parts = splitStage(stage, observed.containers).map((part) => ({
-      steps: planStage(part, changes, planning).map((step) => ({ ...step, awaitingRoutes })),
+      steps: planStage(part, changes, part.balancers && !hasBalancer ? naming.first() : [], planning).map(
+        (step) => ({ ...step, awaitingRoutes }),
+      ),
       workloads: part.workloads,
       isJob: part.workloads.some(({ spec }) => spec.isJob),
       ...(part.workloads[0]?.role === 'plain' && { group }),
     }));
-    return [{ steps: making, workloads: [] }, ...parts];
+    const yielding = overlapping.flatMap((each) => [
+      ...naming.handOver(each),
+      ...removeService(each, 'replaced', planning),
+    ]);
+    return [{ steps: making, workloads: [] }, ...parts, { steps: yielding, workloads: [] }];
   });
   const steps = inTurns(branches, workloads, observed.containers);
-  return [...steps, ...[...removals].flatMap((each) => removeService(each, 'service removed', planning))];
+  return [
+    ...(hasBalancer ? naming.first() : []),
+    ...steps,
+    ...[...removals].flatMap((each) => remove(each, 'service removed')),
+    ...naming.last(),
+  ];
 }
 
-function planStage(stage: ChangeStage, changes: readonly ServiceChange[], planning: Planning): Step[] {
+/** @param naming the steps that follow the balancers */
+function planStage(
+  stage: ChangeStage,
+  changes: readonly ServiceChange[],
+  naming: readonly Step[],
+  planning: Planning,
+): Step[] {
   const { desired, observed, scheduler, names, watchMs } = planning;
   const changesOf = (keys: readonly ServiceKey[]) =>
     changes.filter((change) => keys.some((key) => isSameService(change, key)));
@@ -90,13 +124,14 @@ function planStage(stage: ChangeStage, changes: readonly ServiceChange[], planni
   const parts = [...balancers, ...services];
   const shared = services.filter(({ batches }) => desired.whole && canShare(batches));
   const steps: Step[] = [
-    ...((stage.balancers && scheduler?.balancers()) || []),
+    ...((stage.balancers && scheduler?.balancers(naming)) || []),
     ...(plain.length > 0
       ? [{ changes: changesOf(plain), operations: [{ do: 'together', branches } as const] }]
       : []),
     ...parts.flatMap(({ before }) => before),
     ...startTogether(parts),
     ...balancers.flatMap(({ after }) => after),
+    ...(scheduler ? [] : naming),
     ...(nodes.length > 0 ? [{ changes: changesOf(nodes), operations: [] }] : []),
     ...replacement(asOneBatch(shared.flatMap(({ batches }) => batches)), watchMs),
     ...services.flatMap((part) => [

@@ -25,6 +25,16 @@ export function blocks(obsolete: readonly FoundContainer[], { service, spec }: W
   );
 }
 
+/** Whether the plain containers of a service can keep serving until its first nodes are ready. */
+export function mayOverlap(plain: readonly FoundContainer[], { spec: { extras } }: Workload): boolean {
+  return (
+    extras?.updateOrder !== 'stop-first' &&
+    !plain.some(({ mounts }) => mounts.some(({ isWritable }) => isWritable)) &&
+    // The name holder takes over a static address.
+    !extras?.networks?.some(({ ipv4, ipv6 }) => ipv4 || ipv6)
+  );
+}
+
 /** The nodes of other services that have one of a service's routes. The balancers hand a route over when they drain. */
 export function routeHolders(
   { service, spec }: Workload,

@@ -1,19 +1,19 @@
 /** Plans `rollcall down`. */
 
-import { runPreStop } from '../execute/container-hooks.ts';
-import { DEFINITION_LABEL } from '../model/network-settings.ts';
 import { allContainers, type Cluster } from '../cluster/cluster.ts';
 import { killedText } from '../cluster/exits.ts';
 import { clearPending } from '../cluster/pending.ts';
 import type { DeployContext } from '../context.ts';
 import type { EngineNetwork } from '../engine/engine.ts';
-import { removeUnusedHolders } from '../execute/holders.ts';
+import { runPreStop } from '../execute/container-hooks.ts';
+import { removeAllHolders } from '../execute/holders.ts';
 import { disconnectApps, removeUnusedNetwork } from '../execute/networks.ts';
 import { all } from '../model/async.ts';
 import { type FoundContainer, isLive } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
 import { isLeaving, leavingContainers } from '../model/labels.ts';
 import { abbreviate, counted } from '../model/message.ts';
+import { DEFINITION_LABEL } from '../model/network-settings.ts';
 import { oneOffContainers } from '../model/one-off.ts';
 import { removeCopies } from '../releases/copies.ts';
 import type { History } from '../releases/history.ts';
@@ -98,7 +98,11 @@ function clusterRemoval(
     // This comes last, because the next run finds an interrupted cluster by its network.
     ...networks.map((network) => ({
       changes: [otherChange('remove', network.name, 'network')],
-      operations: [call('remove network', (context) => (DEFINITION_LABEL in network.labels ? removeUnusedNetwork : removeNetwork)(network, context))],
+      operations: [
+        call('remove network', (context) =>
+          (DEFINITION_LABEL in network.labels ? removeUnusedNetwork : removeNetwork)(network, context),
+        ),
+      ],
     })),
   ];
 }
@@ -121,7 +125,7 @@ function roleRemoval(
     operations: [call('remove containers', (context) => stopAndRemove(own, context))],
     cleanup: [
       role === 'balancer'
-        ? call('remove port holders', removeUnusedHolders)
+        ? call('remove holders', removeAllHolders)
         : call('disconnect apps', (context) => disconnectApps(own, context)),
     ],
   };

@@ -23,6 +23,7 @@ export function planFor(
     finishing: new Set(),
     isStoodIn: false,
     usesHolders: true,
+    nameHolders: [],
     ...more,
   };
   return plan(observed, desired, { watchMs });

@@ -1,9 +1,11 @@
 /** A release, as the history stores it. */
+
 import { isDeepStrictEqual } from 'node:util';
 import * as v from 'valibot';
 import type { FoundContainer, Spec } from '../model/container.ts';
 import { differences } from '../model/differences.ts';
 import { specSchema } from '../model/labels.ts';
+import { withoutLinks } from '../model/service-names.ts';
 import {
   containersOf,
   type Dependency,
@@ -97,7 +99,7 @@ export function releasedContainers(containers: readonly FoundContainer[]): Found
 export function isAsReleased({ spec }: FoundContainer, released: ReleasedService): boolean {
   if (!spec || (spec.image !== released.spec.image && spec.image !== released.image)) return false;
   const { image, release } = released.spec;
-  return isDeepStrictEqual({ release, ...spec, image }, released.spec);
+  return isDeepStrictEqual({ release, ...withoutLinks(spec), image }, withoutLinks(released.spec));
 }
 
 /**

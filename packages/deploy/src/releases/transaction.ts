@@ -1,10 +1,12 @@
 /** Ties a change of the containers to the release history. */
 
+import { isDeepStrictEqual } from 'node:util';
 import { type Cluster, readCluster } from '../cluster/cluster.ts';
 import { clearPending, markPending, pendingRelease } from '../cluster/pending.ts';
 import { KEPT_ADVICE } from '../execute/start.ts';
 import { CliError } from '../model/errors.ts';
 import { msg, suggest, type Text } from '../model/message.ts';
+import { nameHolders } from '../model/name-holders.ts';
 import type { Progress } from '../model/progress.ts';
 import { allDependencies, serviceChanges } from '../plan/changes.ts';
 import type { DesiredApp, Failure, ReleaseRecord } from '../plan/desired.ts';
@@ -14,6 +16,7 @@ import {
   type ServiceKey,
   serviceContainers,
   serviceKeys,
+  type Workload,
 } from '../plan/workload.ts';
 import { withEqualImages } from './equal-images.ts';
 import type { History } from './history.ts';
@@ -121,15 +124,22 @@ async function returnTo(
     progress.note(
       `returning ${differing.map(({ service }) => service).join(', ')} to release ${release.number}`,
     );
+  }
+  const hasOtherHolders = !isDeepStrictEqual(nameHolders(before), nameHolders(now));
+  if (differing.length > 0 || hasOtherHolders) {
     const { workloads, obsolete } = restoration;
+    // A name that moves back restarts its callers.
+    const isCaller = ({ dependsOn }: Workload) => hasOtherHolders && dependsOn.length > 0;
     // A service that stays as it is may be what links two others in `depends_on`.
-    const ordered = workloads.filter(isDiffering).map((each) => {
-      const indirect = allDependencies(each, workloads).map(({ service }) => ({
-        service,
-        mustBeHealthy: false,
-      }));
-      return { ...each, dependsOn: [...each.dependsOn, ...indirect] };
-    });
+    const ordered = workloads
+      .filter((each) => isDiffering(each) || isCaller(each))
+      .map((each) => {
+        const indirect = allDependencies(each, workloads).map(({ service }) => ({
+          service,
+          mustBeHealthy: false,
+        }));
+        return { ...each, dependsOn: [...each.dependsOn, ...indirect] };
+      });
     await apply({ ...restoration, workloads: ordered, obsolete: obsolete.filter(isDiffering) }, now);
   }
   await clearPending(before);

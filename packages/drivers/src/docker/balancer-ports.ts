@@ -1,16 +1,20 @@
 /** The parts of the create options through which clients reach a balancer. */
+
 import {
   addressOf,
   balancerName,
   boundAddresses,
   CLUSTER_LABEL,
   type DesiredContainer,
+  type DesiredName,
   DNS_PORT,
   type Environment,
   HELD_PORTS_LABEL,
   HOLDER_SOCKETS,
   type HostPort,
   type ImageConfig,
+  nameHolderLabels,
+  nameHolderName,
   ownsPortHolders,
   PORT_LABEL,
   type Published,
@@ -20,6 +24,7 @@ import {
   statsAddress,
   supportsPortHolders,
 } from '@rollcall/deploy';
+import { endpointOptions } from './endpoints.ts';
 import { type LogConfig, logConfig } from './log-config.ts';
 import { publicWebPort, publishedPortsVariable } from './service-names.ts';
 
@@ -69,16 +74,40 @@ export function portOptions(cluster: string, container: DesiredContainer, image:
 /** The Engine API's options for a port holder, without its image. */
 export function portHolderOptions(cluster: string, port: HostPort, log: LogConfig) {
   const target = `${HOLDER_PORT}/tcp`;
+  const common = holderOptions(cluster, [String(HOLDER_PORT), `${HOLDER_SOCKETS}/${addressOf(port)}`], log);
   return {
+    ...common,
     name: portHolderName(cluster, port),
-    Entrypoint: ['/opt/rollcall/bin/hold-port', String(HOLDER_PORT), `${HOLDER_SOCKETS}/${addressOf(port)}`],
-    Cmd: [],
     Labels: { [CLUSTER_LABEL]: cluster, [PORT_LABEL]: addressOf(port) },
-    Healthcheck: { Test: ['NONE'] },
     ExposedPorts: { [target]: {} },
+    HostConfig: { ...common.HostConfig, NetworkMode: cluster, PortBindings: bindings({ [target]: port }) },
+  };
+}
+
+/** The same for a name holder. */
+export function nameHolderOptions(cluster: string, name: DesiredName, log: LogConfig) {
+  const { service, ports, endpoints } = name;
+  const [first = { network: cluster }] = endpoints;
+  const common = holderOptions(cluster, ['--name', `${HOLDER_SOCKETS}/name.${service}`, ...ports], log);
+  return {
+    ...common,
+    name: nameHolderName(cluster, service),
+    Labels: nameHolderLabels(cluster, name),
     HostConfig: {
-      NetworkMode: cluster,
-      PortBindings: bindings({ [target]: port }),
+      ...common.HostConfig,
+      NetworkMode: first.network,
+      Sysctls: { 'net.ipv4.ip_unprivileged_port_start': '0' },
+    },
+    NetworkingConfig: { EndpointsConfig: { [first.network]: endpointOptions(first) } },
+  };
+}
+
+function holderOptions(cluster: string, args: readonly string[], log: LogConfig) {
+  return {
+    Entrypoint: ['/opt/rollcall/bin/hold-port', ...args],
+    Cmd: [],
+    Healthcheck: { Test: ['NONE'] },
+    HostConfig: {
       RestartPolicy: { Name: 'unless-stopped' },
       Binds: [socketsMount(cluster)],
       LogConfig: logConfig(log),

@@ -5,6 +5,7 @@ import {
   type ContainerHook,
   type ContainerLife,
   type DesiredContainer,
+  type DesiredName,
   type Endpoint,
   type Engine,
   type EngineContainer,
@@ -32,7 +33,7 @@ import {
   openExec,
   statusOf,
 } from '@rollcall/docker';
-import { portHolderOptions } from './balancer-ports.ts';
+import { nameHolderOptions, portHolderOptions } from './balancer-ports.ts';
 import { type ContainerDefaults, readContainerDefaults } from './container-defaults.ts';
 import { containerOptions } from './container-options.ts';
 import { DockerHostFiles } from './docker-host-files.ts';
@@ -204,6 +205,10 @@ export class DockerEngine extends DockerImageStore implements Engine {
 
   async createPortHolder(cluster: string, port: HostPort, balancer: DesiredContainer): Promise<string> {
     return await this.#create(cluster, balancer, ({ log }) => portHolderOptions(cluster, port, log));
+  }
+
+  async createNameHolder(cluster: string, name: DesiredName, balancer: DesiredContainer): Promise<string> {
+    return await this.#create(cluster, balancer, ({ log }) => nameHolderOptions(cluster, name, log));
   }
 
   /** Creates a container from the image of `container`. */

@@ -207,8 +207,9 @@ async function closeUnusedPorts(context: SwarmContext): Promise<void> {
 }
 
 /**
- * The names that the balancers of a Swarm carry as network aliases. A change replaces them, so the name of a removed
- * service stays until another change. That also keeps it resolving for the old nodes that still call it.
+ * The names that the balancers of a Swarm carry as network aliases until there are name holders. A change replaces them,
+ * so the name of a removed service stays until another change. That also keeps it resolving
+ * for the old nodes that still call it.
  *
  * @param wanted the names of the services that must be callable
  * @param plain the plain containers, whose names must not lead to the balancers

@@ -67,8 +67,8 @@ export function swarmServiceName(cluster: string, service: string): string {
  */
 export function swarmNameProblem(service: string, others: readonly string[]): string | undefined {
   const key = (name: string) => swarmServiceName('', name).toLowerCase();
-  // These are the port holders and the job that pulls images.
-  if (/^ha_(\d+|pull)$/i.test(service)) return 'is reserved for Rollcall on a Swarm';
+  // These are the holders and the job that pulls images.
+  if (/^ha_(\d+|pull|name_.*)$/i.test(service)) return 'is reserved for Rollcall on a Swarm';
   const twin = others.find((other) => key(other) === key(service));
   return twin && `has the same name as ${twin} on a Swarm`;
 }

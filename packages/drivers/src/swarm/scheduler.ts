@@ -28,6 +28,7 @@ import { revised } from './engine/task-template.ts';
 import { admitHosts, newHosts, planHostDrain, spreadNodes } from './hosts.ts';
 import { HTTPS_SECRET } from './keys.ts';
 import { isActive, type SwarmSettings, whyPinned } from './model.ts';
+import { holdNames, swarmNameHolders } from './names.ts';
 import { appService, BALANCERS, findService, paced } from './services.ts';
 import { updateNodes } from './update.ts';
 import { removeServices } from './wait.ts';
@@ -70,14 +71,26 @@ export function swarmScheduler(desired: DesiredApp, observed: SwarmObservation, 
             for (const { service } of renewed.filter((each) => pinned.get(each.service)))
               context.progress.note(`${service} runs only on the manager, because ${pinned.get(service)}`);
           }),
-    balancers() {
-      if (!balancer) return [];
-      const { change, spec, model } = balancer;
-      const update = act('update balancers', async (context) =>
-        applyBalancers({ spec, imageId: await context.imageOf(model) }, context),
-      );
-      return [{ changes: [change], operations: [update] }];
+    balancers(naming) {
+      const replace = (next: typeof balancer): Step[] => {
+        if (!next) return [];
+        const { change, spec, model } = next;
+        const update = act('update balancers', async (context) =>
+          applyBalancers({ spec, imageId: await context.imageOf(model) }, context),
+        );
+        return [{ changes: [change], operations: [update] }];
+      };
+      return [...replace(balancer), ...naming, ...replace(withoutAliases(desired, cluster.containers))];
     },
+    nameHolders: swarmNameHolders(state),
+    holdNames: (names) => act('hold names', (context) => holdNames(names, context)),
+    releaseNames: (holders) =>
+      act('release names', (context) =>
+        removeServices(
+          holders.map(({ id }) => id),
+          context,
+        ),
+      ),
     update: (workloads) => steps('update services', (context) => updateWorkloads(workloads, context)),
     restart(tasks, strategy) {
       const services = wholeServices(tasks, cluster.containers);
@@ -98,7 +111,7 @@ export function swarmScheduler(desired: DesiredApp, observed: SwarmObservation, 
   };
 }
 
-/** The balancers of all hosts have one spec. It has the services' names, so even a rollback may have to replace them. */
+/** The balancers of all hosts have one spec. If it has the services' names, even a rollback may have to replace them. */
 function changedBalancer(
   { balancers, workloads = [], whole }: DesiredApp,
   containers: readonly FoundContainer[],
@@ -121,6 +134,19 @@ function changedBalancer(
   const action = found.length > 0 ? 'replace' : 'create';
   const change: Change = { kind: 'balancer', node: BALANCERS, action, reasons: [...reasons], spec };
   return { change, spec, model };
+}
+
+/** Balancers give up the services' names only when the holders have them, so that they resolve throughout. */
+function withoutAliases(
+  { balancers, holdsNames }: DesiredApp,
+  containers: readonly FoundContainer[],
+): ReturnType<typeof changedBalancer> {
+  const current = newestBalancer(containers);
+  if (!holdsNames || !current?.spec.serviceNames?.length) return undefined;
+  const model = balancers?.[0] ?? current;
+  const spec = { ...model.spec, serviceNames: [] };
+  const reasons = ['name holders take over the names'];
+  return { change: { kind: 'balancer', node: BALANCERS, action: 'replace', reasons, spec }, spec, model };
 }
 
 /** @throws CliError also `IMAGE_UNFIT` if an image that was pulled after the plan was made turns out to hold data */

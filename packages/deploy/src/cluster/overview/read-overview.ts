@@ -1,8 +1,11 @@
 import { type FoundContainer, isLive } from '../../model/container.ts';
 import { leavingContainers, plainContainers } from '../../model/labels.ts';
+import { msg, suggest } from '../../model/message.ts';
+import { desiredName, nameHolders, supportsNameHolders } from '../../model/name-holders.ts';
 import type { Cluster } from '../cluster.ts';
 import { killedText } from '../exits.ts';
 import { readStatus } from '../node-status.ts';
+import { pendingRelease } from '../pending.ts';
 import { buildOverview, containerLine, type Overview, sharedNodeNames } from './overview.ts';
 import { describeProblem } from './problem.ts';
 import { secondWriterProblems } from './second-writer.ts';
@@ -25,10 +28,26 @@ export async function readOverview(cluster: Cluster): Promise<Overview> {
     problems: [
       ...secondWriterProblems(cluster),
       ...unfinishedProblems(cluster),
+      ...nameProblems(cluster),
       ...nodes.problems,
       ...problems,
     ],
   };
+}
+
+/** A node with links is from before the holders. An unfinished deploy is reported by itself. */
+function nameProblems(cluster: Cluster): Overview['problems'] {
+  const { name, containers, all } = cluster;
+  if (pendingRelease(cluster) !== undefined || !all.some(({ labels }) => supportsNameHolders(labels)))
+    return [];
+  const named = containers.flatMap(
+    ({ spec }) => (spec && !spec.serviceNames && desiredName(spec, name)?.service) || [],
+  );
+  const running = nameHolders(cluster).filter(({ state }) => state === 'running');
+  const problem = msg`its name holder is not running, so other services cannot call it; run ${suggest('deploy')}`;
+  return [...new Set(named)]
+    .filter((service) => !running.some((each) => each.service === service))
+    .map((node) => ({ node, problem }));
 }
 
 function plainLine({ container, exitCode }: { container: FoundContainer; exitCode?: number | undefined }) {

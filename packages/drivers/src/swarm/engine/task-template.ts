@@ -10,7 +10,7 @@ import {
   volumeSource,
   volumeTarget,
 } from '@rollcall/deploy';
-import type { portHolderOptions } from '../../docker/balancer-ports.ts';
+import type { nameHolderOptions, portHolderOptions } from '../../docker/balancer-ports.ts';
 import type { createOptions } from '../../docker/create-options.ts';
 import { NS_PER_SECOND, type SecretReference, type TaskTemplate } from './objects.ts';
 import { customCheck, taskHealthcheck } from './task-health.ts';
@@ -102,8 +102,11 @@ export function nodeTemplate(inputs: NodeTemplateInputs): TaskTemplate {
   };
 }
 
-/** A holder needs no network but the host's. */
-export function holderTemplate(options: ReturnType<typeof portHolderOptions>, image: string): TaskTemplate {
+/** The template has no networks, because a port holder only needs the host's. */
+export function holderTemplate(
+  options: ReturnType<typeof portHolderOptions | typeof nameHolderOptions>,
+  image: string,
+): TaskTemplate {
   const { Entrypoint, Labels, Healthcheck, HostConfig: host } = options;
   return {
     ContainerSpec: {
@@ -111,6 +114,7 @@ export function holderTemplate(options: ReturnType<typeof portHolderOptions>, im
       Command: Entrypoint,
       Labels: { ...Labels, [REVISION_LABEL]: newRevision() },
       Mounts: host.Binds.map(volumeMount),
+      ...('Sysctls' in host && { Sysctls: host.Sysctls }),
       CapabilityDrop: host.CapDrop,
       Privileges: privileges(host.SecurityOpt),
       Healthcheck,

@@ -1,0 +1,36 @@
+/** Decides whether calls by name use name holders, or the links that balancers of earlier versions need. */
+
+import type { Cluster } from '../cluster/cluster.ts';
+import type { DesiredContainer } from '../model/container.ts';
+import { nameHolders, supportsNameHolders, tooOldForNames } from '../model/name-holders.ts';
+import { newestBalancer } from '../model/nodes.ts';
+import { servesNames, withoutLinks } from '../model/service-names.ts';
+import type { DesiredApp } from './desired.ts';
+
+/**
+ * Drops the links from the specs, including those of earlier releases, if the balancers can use name holders. A link
+ * would hide the holder.
+ *
+ * @throws CliError `IMAGE_UNFIT`
+ */
+export async function withNameSupport(desired: DesiredApp, cluster: Cluster): Promise<DesiredApp> {
+  const balancer = desired.balancers?.[0] ?? newestBalancer(cluster.containers);
+  if (!desired.workloads || !balancer || !servesNames(balancer.spec.env)) return desired;
+  if (!(await isSupported(balancer, cluster))) {
+    if (nameHolders(cluster).length === 0) return desired;
+    throw tooOldForNames(balancer.spec.image);
+  }
+  const workloads = desired.workloads.map((each) => ({ ...each, spec: withoutLinks(each.spec) }));
+  return { ...desired, workloads, holdsNames: true };
+}
+
+async function isSupported(
+  { spec, imageId }: Pick<DesiredContainer, 'spec' | 'imageId'>,
+  { engine, all }: Cluster,
+): Promise<boolean> {
+  const isRunning = all.some((each) => each.imageId === imageId && supportsNameHolders(each.labels));
+  if (isRunning) return true;
+  const image = await engine.finishedImage(imageId || spec.image);
+  // An image that is still to be pulled is checked when the first holder starts.
+  return image ? supportsNameHolders(image.config.Labels) : !imageId;
+}
