@@ -11,7 +11,7 @@ export { type ClusterLocation, locateCluster } from './locate.ts';
 export { findData } from './mounts/find-data.ts';
 export { placeMounts } from './mounts/place.ts';
 export { deployer, readProvenance } from './provenance.ts';
-export { readApp, readFileContents } from './read-app.ts';
+export { allProblems, readApp } from './read-app.ts';
 export { deployRisks, rollbackRisks } from './risks/deploy.ts';
 export { readOwnership, takeoverRisk } from './risks/source.ts';
 export { DEFAULT_BALANCER_IMAGE, desiredBalancers, withConnectivity } from './settings/balancers.ts';

@@ -1,17 +1,36 @@
 /** Reads an app from its Compose project, with everything that is stored on this machine. */
 
 import { readFile } from 'node:fs/promises';
-import type { BuildRecord, Progress, Provenance } from '@rollcall/deploy';
+import {
+  type BuildRecord,
+  CliError,
+  NO_PORT,
+  type Progress,
+  type Provenance,
+  serverName,
+} from '@rollcall/deploy';
+import { portConflicts } from './balancers.ts';
 import type { Checkout } from './checkout.ts';
 import type { App, FileSource } from './file/app.ts';
 import { compileApp } from './file/compile.ts';
-import { invalidFile, type Problem } from './file/problems.ts';
+import { EXTENSION, extensionOf, runsAsNodes } from './file/extension.ts';
+import type { Problem } from './file/problems.ts';
 import type { Project } from './file/project.ts';
-import type { ConfigMount, DataMount } from './mounts/place.ts';
+import { mappingAt } from './file/values.ts';
+import { parseWritten } from './file/yaml.ts';
+import { type ConfigMount, type DataMount, placeMounts } from './mounts/place.ts';
 import { withSeccompProfiles } from './seccomp.ts';
+import { completeSpec } from './service-spec.ts';
 
 /** The limit of Docker's own secrets and configs is 500 and 1000 KiB. */
 const FILE_BYTES_MAX = 1024 * 1024;
+
+interface ReadApp {
+  readonly app: App;
+  /** The output of `docker compose config`. */
+  readonly document: unknown;
+  readonly contents: FileContents;
+}
 
 /**
  * @param name overrides the project's name
@@ -21,21 +40,87 @@ export async function readApp(
   project: Project,
   name: string | undefined,
   progress: Progress,
-): Promise<{ app: App; document: unknown }> {
-  const { document, warnings } = await project.read([], name);
+): Promise<ReadApp> {
+  const { document, warnings } = await readDocument(project, name);
   // The obsolete `version` key is harmless, unlike a variable that is not set.
   for (const warning of warnings.filter((each) => !/`version` is obsolete/.test(each)))
     progress.warn(warning);
-  const { app, problems } = compileApp(document);
-  if (!app) throw invalidFile(project.describe(problems));
-  return { app: await withSeccompProfiles(app, project), document };
+  const { problems, ...read } = await compileWithFiles(document, project);
+  if (problems.length > 0) project.reject([...problems, ...(await allProblems(document, project))]);
+  for (const line of project.describe(unpublishedPorts(document))) progress.warn(line);
+  return read;
+}
+
+/** Includes the problems that a deploy otherwise finds once it has the engine and the images. */
+export async function allProblems(document: unknown, project: Project): Promise<Problem[]> {
+  const { app, problems } = await compileWithFiles(document, project);
+  const placed = await placeMounts(app, document, project, serverName(app.cluster.host) !== undefined);
+  const inputs = {
+    image: { name: '', config: undefined },
+    before: undefined,
+    secrets: {},
+    directory: project.directory,
+  };
+  return [
+    ...problems,
+    ...placed.problems,
+    ...app.services.flatMap((each) => completeSpec(each, inputs).problems),
+  ];
+}
+
+async function compileWithFiles(
+  document: unknown,
+  project: Project,
+): Promise<ReadApp & { problems: Problem[] }> {
+  const { partial, problems } = compileApp(document);
+  const [profiles, files] = await Promise.all([
+    withSeccompProfiles(partial, project),
+    readFileContents(partial, project),
+  ]);
+  return {
+    app: profiles.app,
+    document,
+    contents: files.contents,
+    problems: [...problems, ...portConflicts(partial), ...profiles.problems, ...files.problems],
+  };
+}
+
+/** Compose stops at the first required variable that is missing, so the error gets the names of all. */
+export async function readDocument(project: Project, name?: string): ReturnType<Project['read']> {
+  try {
+    return await project.read([], name);
+  } catch (error) {
+    if (!(error instanceof CliError && error.adviceText.join().includes('required variable'))) throw error;
+    const written = JSON.stringify(project.files.map(({ text }) => parseWritten(text)));
+    const probes = [...written.matchAll(/(?<!\$)\$\{(\w+)(:?)\?/g)].map(([, key, colon]) => [
+      key,
+      `\${${key}${colon}+set}`,
+    ]);
+    const values = await project.interpolate(Object.fromEntries(probes)).catch(() => ({}));
+    const missing = Object.keys(values).filter((key) => !values[key]);
+    if (missing.length < 2) throw error;
+    const advice = [...error.adviceText, `Set these variables: ${missing.join(', ')}.`];
+    throw new CliError(error.code, error.message, { advice, cause: error });
+  }
+}
+
+function unpublishedPorts(document: unknown): Problem[] {
+  const reason = `is not published for nodes. Set ${EXTENSION}.route, or route: "" if only other services call it.`;
+  return Object.entries(mappingAt(mappingAt(document)['services'])).flatMap(([name, service]) => {
+    const { route, port } = mappingAt(extensionOf(service));
+    const isLost =
+      runsAsNodes(service) && mappingAt(service)['ports'] && route === undefined && port !== NO_PORT;
+    return isLost ? [{ path: ['services', name, 'ports'], reason }] : [];
+  });
 }
 
 /** The contents of each service's secrets and configs. */
-export type FileContents = ReadonlyMap<string, ReadonlyMap<string, Buffer>>;
+type FileContents = ReadonlyMap<string, ReadonlyMap<string, Buffer>>;
 
-/** @throws CliError `APP_FILE_INVALID` */
-export async function readFileContents({ services }: App, project: Project): Promise<FileContents> {
+async function readFileContents(
+  { services }: App,
+  project: Project,
+): Promise<{ contents: FileContents; problems: Problem[] }> {
   const problems: Problem[] = [];
   const all = new Map<string, Map<string, Buffer>>();
   for (const { service, files } of services) {
@@ -51,8 +136,7 @@ export async function readFileContents({ services }: App, project: Project): Pro
     }
     all.set(service, contents);
   }
-  project.reject(problems);
-  return all;
+  return { contents: all, problems };
 }
 
 /** @returns the reason as a string if there is no content */

@@ -9,8 +9,10 @@ import type { Project } from './file/project.ts';
 /** The profile becomes part of a label. Docker's default one has 13 KB. */
 const PROFILE_BYTES_MAX = 128 * 1024;
 
-/** @throws CliError `APP_FILE_INVALID` */
-export async function withSeccompProfiles(app: App, project: Project): Promise<App> {
+export async function withSeccompProfiles(
+  app: App,
+  project: Project,
+): Promise<{ app: App; problems: Problem[] }> {
   const problems: Problem[] = [];
   const reading = app.services.map(async (service): Promise<AppService> => {
     const { spec } = service;
@@ -23,11 +25,13 @@ export async function withSeccompProfiles(app: App, project: Project): Promise<A
       if (!profile) problems.push({ path: ['services', service.service, 'security_opt'], reason });
       return `seccomp=${profile}`;
     });
-    return { ...service, spec: { ...spec, extras: { ...spec.extras, securityOptions: await Promise.all(options) } } };
+    return {
+      ...service,
+      spec: { ...spec, extras: { ...spec.extras, securityOptions: await Promise.all(options) } },
+    };
   });
   const services = await Promise.all(reading);
-  project.reject(problems);
-  return { ...app, services };
+  return { app: { ...app, services }, problems };
 }
 
 async function readProfile(path: string): Promise<string | undefined> {

@@ -14,7 +14,16 @@ import {
   whyInFront,
   whyPlain,
 } from './service-kind.ts';
-import { calledPorts, isTcp, knownPort, mainMapping, mayBeHttp, ownPort, tcpRoute } from './service-port.ts';
+import {
+  calledPorts,
+  isTcp,
+  knownPort,
+  mainMapping,
+  mayBeHttp,
+  ownPort,
+  restrictedAddress,
+  tcpRoute,
+} from './service-port.ts';
 import type { Service } from './services.ts';
 
 export const UNKNOWN_PORT = 'its port is unknown';
@@ -77,7 +86,9 @@ export function chooseNodes(all: readonly Service[], given: MainService, isForSe
     )
       continue;
     const port = servesNothing(service, all) ? NO_PORT : knownPort(service, all);
-    const why = whyNotBehind(service, all) ?? (port === undefined ? UNKNOWN_PORT : undefined);
+    const why =
+      (ownPort(service) ? undefined : whyNotBehind(service, all)) ??
+      (port === undefined ? UNKNOWN_PORT : undefined);
     if (why) reasons.set(service, why);
     else nodes.push({ service, route: port === NO_PORT ? undefined : portRoute(service), port });
   }
@@ -107,7 +118,11 @@ function chooseMain(
 }
 
 /** Why the main service does not get the route. A route or a port on the command line settles mere doubts. */
-function whyUnrouted(service: Service, all: readonly Service[], { route, port }: MainService): string | undefined {
+function whyUnrouted(
+  service: Service,
+  all: readonly Service[],
+  { route, port }: MainService,
+): string | undefined {
   const isWanted = (route ?? port) !== undefined;
   const { mappings, build } = service;
   const hasPort443 = mappings.some(({ published }) => published === '443');
@@ -125,7 +140,7 @@ function whyUnrouted(service: Service, all: readonly Service[], { route, port }:
 }
 
 /** Why a service does not run behind the balancers. */
-function whyNotBehind(service: Service, all: readonly Service[]): string | undefined {
+export function whyNotBehind(service: Service, all: readonly Service[]): string | undefined {
   const declared = [...service.mappings, ...service.exposed];
   const ports = [
     ...declared.map(({ target }) => target),
@@ -136,6 +151,10 @@ function whyNotBehind(service: Service, all: readonly Service[]): string | undef
   if (isScheduler(service)) return 'a scheduler must not run twice during a deploy';
   if (isDiscovered(service))
     return 'a proxy finds its containers through Docker, and would bypass the balancer';
+  const address = restrictedAddress(service);
+  const isInternal =
+    isDependency(service, all) || calledPorts(service, all).length > 0 || servesNothing(service, all);
+  if (address && !isInternal) return `a node would not publish its port on ${address}`;
   if (!declared.every(isTcp)) return 'it uses UDP';
   return undeclared ? `it is called on port ${undeclared}, which it does not expose` : whyPlain(service, all);
 }

@@ -1,9 +1,10 @@
 /** Explains the choices of `init`, and warns about their consequences. */
 import { join, relative } from 'node:path';
 import { msg, NO_PORT, suggest, type Text } from '@rollcall/deploy';
-import { type Choices, type NodeChoice, UNKNOWN_PORT } from './choose-nodes.ts';
+import { type Choices, type NodeChoice, UNKNOWN_PORT, whyNotBehind } from './choose-nodes.ts';
 import { closedRouteWarning, staysPublic } from './close-ports.ts';
-import { isApp, isProxy, whyInFront, whyPlain } from './service-kind.ts';
+import { ONE_OFF } from './known.ts';
+import { isApp, isProxy, whyInFront } from './service-kind.ts';
 import { calledPorts, mainMapping, restrictedAddress, tcpRoute } from './service-port.ts';
 import type { Service } from './services.ts';
 
@@ -33,21 +34,35 @@ export function explanations({ main, front, nodes, reasons }: Choices, all: read
         'you can remove it and move its route to your app.',
     );
   }
+  const writers = nodes.flatMap(({ service, port }) =>
+    !service.isNode && port !== NO_PORT && writesVolume(service) ? service.name : [],
+  );
+  if (writers.length > 0) {
+    lines.push(
+      `A single node with a writable volume stops before its successor starts, and its requests wait (${writers.join(', ')}). ` +
+        'If two can share the volume, set deploy.update_config.order to start-first.',
+    );
+  }
   if (!main && !front)
     lines.push(
       msg`No service looks like a web app, so none has a route. To add one, run ${suggest('init --service NAME')}.`,
     );
-  if (all.some(({ isNode }) => isNode)) return lines;
   const undecided = all.filter(
-    (each) => !reasons.has(each) && !nodes.some(({ service }) => service === each),
+    (each) => !each.isNode && !reasons.has(each) && !nodes.some(({ service }) => service === each),
   );
-  for (const each of undecided.filter((each) => isApp(each, all) && !whyPlain(each, all))) {
-    if (calledPorts(each, all.filter(isProxy)).length > 0)
+  for (const each of undecided.filter((each) => isApp(each, all) && !whyNotBehind(each, all))) {
+    if (calledPorts(each, all.filter(isProxy)).length > 0 || (each.build && !ONE_OFF.test(each.name)))
       lines.push(
-        msg`${each.name} stays a plain container, because its image is ready-made. For zero downtime, run ${suggest(`init --service ${each.name}`)}.`,
+        msg`${each.name} stays a plain container. For zero downtime, run ${suggest(`init --service ${each.name}`)}.`,
       );
   }
   return lines;
+}
+
+function writesVolume({ layers }: Service): boolean {
+  return layers
+    .flatMap(({ definition }) => definition['volumes'] ?? [])
+    .some((each) => /^\w[\w.-]*:(?!.*[:,]ro\b)/.test(String(each)));
 }
 
 export function nodeWarnings({ service, route, port }: NodeChoice, isMain: boolean): Text[] {

@@ -59,7 +59,8 @@ it.each([
   ['command: celery -A shop worker -B', 'a scheduler'],
   ['command: [php, artisan, "schedule:work"]', 'a scheduler'],
   ['environment: { CONTAINER_ROLE: scheduler }', 'a scheduler'],
-  ['command: python fill.py', 'its port is unknown'],
+  ['command: rake worker:setup', 'its port is unknown'],
+  ['command: python create_jobs.py', 'its port is unknown'],
   ['command: python fill.py, expose: [8125/udp]', 'it uses UDP'],
   ['command: work, network_mode: host', 'it has network_mode'],
 ])('keeps a service with %s plain', async (keys, reason) => {

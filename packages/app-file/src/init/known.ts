@@ -36,7 +36,7 @@ export const SCHEDULER = words(`
   run_huey huey_consumer`);
 
 export const WORKER = words(`
-  workers? work jobs queue consumer consume celery celeryworker rqworker sidekiq resque good_job horizon dramatiq arq`);
+  workers? work jobs:work bin/jobs queue:listen consumer consume celery celeryworker rqworker sidekiq resque good_job horizon dramatiq arq`);
 
 export const ONE_OFF = words('seeds? seeder migrate migrations? migrator init setup fixtures tests?');
 

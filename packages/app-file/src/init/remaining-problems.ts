@@ -1,11 +1,9 @@
-import { CliError, serverName, type Text } from '@rollcall/deploy';
-import { compileApp } from '../file/compile.ts';
-import { extensionOf, runsAsNodes } from '../file/extension.ts';
+import { CliError, type Text } from '@rollcall/deploy';
+import { runsAsNodes } from '../file/extension.ts';
 import type { Problem } from '../file/problems.ts';
 import { Project, type ProjectSession } from '../file/project.ts';
-import { mappingAt } from '../file/values.ts';
 import type { Selection } from '../find-files.ts';
-import { localMounts, serverMountProblems } from '../mounts/sources.ts';
+import { allProblems, readDocument } from '../read-app.ts';
 import { parseComposeContent } from './compose-services.ts';
 import { isPublic, readPort } from './port-mapping.ts';
 
@@ -22,12 +20,8 @@ export async function remainingProblems(
   try {
     const project = await Project.find(selection, session);
     if (!project) return [];
-    const { document } = await project.read();
-    const isRemote = serverName(String(mappingAt(extensionOf(document))['host'] ?? '')) !== undefined;
-    const rejected = [
-      ...compileApp(document).problems,
-      ...(isRemote ? serverMountProblems(document, await localMounts(document, project)) : []),
-    ];
+    const { document } = await readDocument(project);
+    const rejected = await allProblems(document, project);
     return project.describe([...publicPorts(document, isPrivate), ...rejected]);
   } catch (error) {
     if (!(error instanceof CliError)) throw error;

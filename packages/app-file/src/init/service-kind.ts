@@ -1,6 +1,16 @@
 /** Recognizes what a service is for, and whether nodes would behave like its container under Compose. */
 import { nameProblem } from '../file/compile-service.ts';
-import { ADMIN_TOOL, DATA_PORT, DATA_STORE, OWN_INIT, PROXY, SCHEDULER, TLS_PORT, WORKER } from './known.ts';
+import {
+  ADMIN_TOOL,
+  DATA_PORT,
+  DATA_STORE,
+  ONE_OFF,
+  OWN_INIT,
+  PROXY,
+  SCHEDULER,
+  TLS_PORT,
+  WORKER,
+} from './known.ts';
 import type { Service } from './services.ts';
 
 /** These keys concern one particular container, or conflict with Rollcall's runtime. */
@@ -76,8 +86,13 @@ export function isScheduler(service: Service): boolean {
 }
 
 export function isWorker(service: Service): boolean {
+  const { name, commandLine, restart } = service;
+  // A node's app restarts whenever it exits.
+  if (restart === 'no' || ONE_OFF.test(commandLine.split(/&&|;/).at(-1) ?? '')) return false;
   // Web servers have options such as --workers.
-  return WORKER.test(purpose(service).replace(/\s-\S+|uvicorn[._]worker\S+/g, ''));
+  return (
+    /^(jobs|queue)$/.test(name) || WORKER.test(purpose(service).replace(/\s-\S+|uvicorn[._]worker\S+/g, ''))
+  );
 }
 
 function purpose({ name, commandLine, dockerfile, environment }: Service): string {

@@ -2,6 +2,7 @@
 
 import { relative } from 'node:path';
 import {
+  allProblems,
   Checkout,
   deployRisks,
   desiredApp,
@@ -12,7 +13,6 @@ import {
   placeMounts,
   prepareImages,
   readApp,
-  readFileContents,
   readProvenance,
   withUsableBind,
 } from '@rollcall/app-file';
@@ -42,16 +42,14 @@ export async function deployFile(
 ): Promise<void> {
   const { stdout, progress, directory = process.cwd() } = host;
   const paint = createPaint(stdout);
-  const { app, document } = await readApp(project, options.cluster, progress);
-  const [contents, checkout] = await Promise.all([
-    readFileContents(app, project),
-    Checkout.read(project.directory),
-  ]);
+  const { app, document, contents } = await readApp(project, options.cluster, progress);
+  const checkout = await Checkout.read(project.directory);
   const provenance = await readProvenance(project, checkout);
   const location = { name: app.name, host: app.cluster.host || undefined, isFromFile: true };
   const { engine, driver } = await connectToDriver(location, host, app.cluster);
   const placed = await placeMounts(app, document, project, !engine.isLocal);
-  project.reject(placed.problems);
+  if (placed.problems.length > 0)
+    project.reject([...placed.problems, ...(await allProblems(document, project))]);
   const lockAndRead = async () => {
     await host.lock(engine, app.name);
     const [cluster, history] = await Promise.all([driver.read(), History.read({ name: app.name, engine })]);

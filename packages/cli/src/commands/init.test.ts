@@ -139,7 +139,7 @@ it('keeps other services as reachable as they were', async () => {
   const { services } = readData(await read()) as { services: Record<string, object> };
   expect(services).toEqual({
     api: { build: 'api', ports: ['8081:80'], 'x-rollcall': { route: 'tcp:8081', port: 80 } },
-    admin: { build: 'admin', ports: ['127.0.0.1:8082:80'], 'x-rollcall': { route: '', port: 80 } },
+    admin: { build: 'admin', ports: ['127.0.0.1:8082:80'] },
     proxy: { image: 'nginx', ports: ['81:81', '80:80'], 'x-rollcall': { route: '/', port: 80 } },
     cache: { build: { dockerfile_inline: 'FROM redis' }, ports: ['6379:6379'] },
   });
