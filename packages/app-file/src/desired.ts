@@ -151,7 +151,8 @@ function fileOwner(
 ): FileOwner | undefined {
   const image = images.get(service);
   const user = app.services.find((each) => each.service === service)?.spec.user || image?.config?.User;
-  return image && user && !/^(root|0)(:|$)/.test(user) ? { user, image: image.name } : undefined;
+  if (!image || !user || /^(root|0)(:|$)/.test(user)) return undefined;
+  return { user, image: image.running?.get(service) ?? image.name };
 }
 
 /** @param others the containers of services that the deploy leaves alone */
