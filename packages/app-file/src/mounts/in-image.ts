@@ -1,4 +1,5 @@
 import { join, posix, resolve } from 'node:path';
+import { Dockerignore } from '../images/inputs/dockerignore.ts';
 import type { BuildFacts } from '../init/build-context.ts';
 import { type Bind, pathWithin } from './sources.ts';
 
@@ -12,9 +13,8 @@ export function isInImage(
   context: string,
   { copies, dockerignore }: Pick<BuildFacts, 'copies' | 'dockerignore'>,
 ): boolean {
-  const ignored = dockerignore.split('\n').map((line) => line.trim().replace(/^\*\*\/|\/\*+$/g, ''));
-  if (ignored.some((line) => /\w/.test(line) && pathWithin(join(context, line), path) !== undefined))
-    return false;
+  const inContext = pathWithin(context, path);
+  if (inContext && new Dockerignore(dockerignore).ignores(`${inContext}/any-file`)) return false;
   const isCode = (source: string) => !SETUP_FILE.test(posix.basename(source));
   return copies.some(({ source, destination, isFromStage }) => {
     if (isFromStage) return isCode(source) && pathWithin(path, context) !== undefined;

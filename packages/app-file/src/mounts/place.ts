@@ -54,7 +54,6 @@ export async function placeMounts(
   });
   const data = decided.filter(({ decision }) => isData(decision)).map((each) => asData(each, directory));
   const configs: ConfigMount[] = [];
-  const ownUsers = [process.getuid?.() ?? 0, statSync(project.directory).uid];
   for (const mount of decided.filter(({ decision }) => !isData(decision))) {
     const inner = listedInside(mount, decisions, project.directory);
     const innerData = inner.filter(({ decision }) => isData(decision)).map((each) => asData(each, directory));
@@ -76,7 +75,7 @@ export async function placeMounts(
       ({ key, decision }) =>
         isData(decision) || (decision === 'development' && !mounts.some((each) => each.key === key)),
     );
-    const tree = readTree(mount.path, excluded.map(within), ownUsers);
+    const tree = readTree(mount.path, excluded.map(within), project.directory);
     // The engine cannot create a mount point in a read-only mount.
     const points = innerData.map((each) => ({
       path: within(each),

@@ -38,23 +38,27 @@ export function listTree(root: string, excluded: readonly string[] = []): Map<st
 }
 
 /**
- * @param ownUsers the users whose files go to the container's user. Any other owner was set on purpose, and is kept.
+ * @param projectDirectory shows which owner and modes come from the checkout, and were not set on purpose
  * @returns the reason as a string if it cannot be copied
  */
 export function readTree(
   root: string,
   excluded: readonly string[],
-  ownUsers: readonly number[],
+  projectDirectory: string,
 ): CopyEntry[] | string {
   const listed = listTree(root, excluded);
   if (typeof listed === 'string') return listed;
+  const checkout = statSync(projectDirectory);
+  const ownUsers = [process.getuid?.() ?? 0, checkout.uid];
+  // GitLab's runners clone with the umask 0, and MySQL ignores a configuration that everyone can write.
+  const umask = checkout.mode & 0o002 ? 0o022 : 0;
   return orReason(root, () =>
     [...listed].map(([path, stats]): CopyEntry => {
       const { uid, gid } = stats;
       if (stats.isSymbolicLink()) return { path, mode: 0o777, link: readlinkSync(join(root, path)) };
       return {
         path,
-        mode: modeOf(stats),
+        mode: modeOf(stats) & ~umask,
         ...(!ownUsers.includes(uid) && { uid, gid }),
         ...(stats.isFile() && { content: readFileSync(join(root, path)) }),
       };

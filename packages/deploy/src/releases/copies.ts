@@ -6,7 +6,7 @@ import type { Progress } from '../model/progress.ts';
 
 /** What programs write alongside their code or configuration, and can write again. */
 const REGENERATED =
-  /(^|\/)(__pycache__|node_modules|vendor|\.?venv|\.next|\.?cache|tmp|storage\/framework)\/|\.(pyc|pid|lock|log|conf)$/;
+  /(^|\/)(__pycache__|node_modules|vendor|\.?venv|\.next|\.?cache|tmp|storage\/framework)\/|\.(pyc|pid|lock|log)$/;
 
 async function storedFile(volume: string, engine: Engine): Promise<string | undefined> {
   return isWritableCopy(volume) ? await engine.hostFiles.addedFile(volume, REGENERATED) : undefined;
