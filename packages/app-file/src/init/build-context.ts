@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join, posix, resolve } from 'node:path';
 import { decodeText } from '@rollcall/templating/files';
+import { Dockerignore, PathPattern } from '../images/inputs/dockerignore.ts';
 import type { Build } from './compose-services.ts';
 import { type DockerfileFacts, parseDockerfile } from './dockerfile.ts';
 
@@ -28,21 +29,14 @@ export async function readBuild(build: Build, directory: string): Promise<BuildF
   return { ...facts, dockerignore: ignored ?? '', leakedEnvFile: isLeaked ? envFile : undefined };
 }
 
-/** In a .dockerignore, the last matching line decides: https://docs.docker.com/build/concepts/context/ */
 export function copiesEnvFile(sources: readonly string[], dockerignore: string): boolean {
-  const lines = dockerignore.split('\n').map((line) => line.trim());
-  const decisive = lines.findLast((line) => matchesEnvFile(line.replace(/^!/, '')));
-  const isIgnored = decisive !== undefined && !decisive.startsWith('!');
-  return !isIgnored && sources.some((source) => clean(source) === '' || matchesEnvFile(source));
-}
-
-function matchesEnvFile(pattern: string): boolean {
-  const expression = clean(pattern)
-    .replace(/^(\*\*\/)+/, '')
-    .replace(/[^\w*?]/g, '\\$&')
-    .replaceAll('?', '.')
-    .replace(/\*+/g, '.*');
-  return new RegExp(`^${expression}$`).test(ENV_FILE);
+  const isCopied = (source: string) => new PathPattern(clean(source) || '**').depthIn(ENV_FILE) > 0;
+  try {
+    return !new Dockerignore(dockerignore).ignores(ENV_FILE) && sources.some(isCopied);
+  } catch {
+    // The build reports an invalid pattern.
+    return true;
+  }
 }
 
 /** Returns a path relative to the context; empty for the context itself. */
