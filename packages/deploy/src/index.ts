@@ -44,7 +44,6 @@ export {
 export { findRunningTarget, findRunTemplate, findTargets, targetNames } from './cluster/targets.ts';
 export { readerWithUnmanagedNodes, requireAnyNodes, withUnmanagedNodes } from './cluster/unmanaged.ts';
 export { createContext, type DeployContext, type RolloutOptions, type Session } from './context.ts';
-export type { DrainResult } from './drain.ts';
 export type { Driver, DriverContext, Hosts, MultiHostRules } from './driver.ts';
 export type {
   ContainerCreation,
@@ -83,6 +82,7 @@ export type { VolumeDefinition, VolumeFiles, VolumeStore } from './engine/volume
 export { isWrapped, MADE_FROM, parseWrapLabel, type WrapLabel, wrapLabels } from './engine/wrap-label.ts';
 export { OTHERS_SERVE } from './execute/balancer-state.ts';
 export { createOneOff, refreshed } from './execute/containers.ts';
+export type { DrainResult } from './execute/drain.ts';
 export { execute, runSteps } from './execute/execute.ts';
 export { holderModel } from './execute/holders.ts';
 export { appSidecars } from './execute/networks.ts';

@@ -37,6 +37,7 @@ it.each([{ RUN_SECONDS: '0.01' }, { RUN_SECONDS: '20' }, { RUN_SECONDS: '1', 'no
     expect((await simulation.succeed('deploy 1')).stdout).toContain('No changes');
     expect(await startedBy(simulation, 'restart seed')).toEqual(['seed']);
     expect(await startedBy(simulation, 'deploy 2')).toEqual(['seed', 'app']);
+    expect(simulation.transcript).toMatch(/run +seed +job/);
     expect(await startedBy(simulation, 'rollback')).toEqual(['app']);
   },
 );

@@ -28,6 +28,24 @@ it('rejects different builds of one image', () => {
   ]);
 });
 
+it.each([
+  [{ condition: 'none' }, 'no'],
+  [{ delay: '5s' }, 'always'],
+  [{ condition: 'on-failure', max_attempts: 3, window: '2m0s' }, 'on-failure:3'],
+])('the restart_policy %j overrides restart, and nodes accept both', (restart_policy, policy) => {
+  const keys = { restart: 'no', deploy: { restart_policy } };
+  const services = { ...web(keys), db: { image: 'db', ...keys } };
+  expect(serviceOf(services, 'db')?.spec.extras?.restartPolicy).toBe(policy);
+  expect(serviceOf(services)?.spec).toEqual(serviceOf(web())?.spec);
+});
+
+it('a service restarts with its dependency, but not because of a link', () => {
+  const depends_on = { db: { condition: 'service_started', restart: true } };
+  const restarts = (links: string[]) =>
+    serviceOf({ ...web({ depends_on, links }), db: { image: 'db' } })?.dependsOn[0]?.restarts;
+  expect([restarts([]), restarts(['db'])]).toEqual([true, undefined]);
+});
+
 describe('a service with x-rollcall', () => {
   it.each([
     [2, 2],
@@ -149,7 +167,11 @@ it.each<[object, object, string]>([
     {},
     'services.api.x-rolcall is unknown; did you mean x-rollcall?',
   ],
-  [{ ...web(), db: { image: 'a', scale: 2, ports: [{ target: 1, published: '1' }] } }, {}, 'services.db.scale cannot exceed 1'],
+  [
+    { ...web(), db: { image: 'a', scale: 2, ports: [{ target: 1, published: '1' }] } },
+    {},
+    'services.db.scale cannot exceed 1',
+  ],
   [{ ...web(), ha: { image: 'a' } }, {}, 'services.ha is reserved'],
   [
     { ...web({}, { route: '/' }), api: web({}, { route: '/' }).web },

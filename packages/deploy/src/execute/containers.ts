@@ -1,6 +1,5 @@
 /** Actions on one container. */
 
-import { runPostStart, runPreStop } from './container-hooks.ts';
 import { allContainers } from '../cluster/cluster.ts';
 import { killedText } from '../cluster/exits.ts';
 import { collectSecrets, secretAccess, secretPath } from '../cluster/secrets.ts';
@@ -26,6 +25,7 @@ import { requireRunnable } from '../plan/require-runnable.ts';
 import type { ContainerRef } from '../plan/steps.ts';
 import { inheritedVolumes } from '../volumes/inherited.ts';
 import { inheritState } from './balancer-state.ts';
+import { runPostStart, runPreStop } from './container-hooks.ts';
 import { openPorts } from './holders.ts';
 import type { StepContext } from './step-context.ts';
 
@@ -139,7 +139,11 @@ export async function stop(container: FoundContainer, context: DeployContext): P
   progress.waiting(`${displayName(container)} to finish its requests and stop`);
   await runPreStop(container, context);
   await engine.stop(id);
-  const life = await engine.life(id);
+  // The command that waits for a leaving worker may have removed it by now.
+  const life = await engine
+    .life(id)
+    .catch((error: unknown) => (isLeaving(container) ? undefined : Promise.reject(error)));
+  if (!life) return 'stopped';
   const { exitCode } = life;
   const killed = killedText(container, life);
   if (killed) progress.warn(`${displayName(container)} ${killed}`);

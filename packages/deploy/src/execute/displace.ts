@@ -2,26 +2,18 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { allContainers } from '../cluster/cluster.ts';
-import {
-  isDrained,
-  type ReadStatus,
-  readStatus,
-  readStatuses,
-  setDrained,
-  workerState,
-} from '../cluster/node-status.ts';
+import { isDrained, readStatus, readStatuses, setDrained, workerState } from '../cluster/node-status.ts';
 import { pendingRelease } from '../cluster/pending.ts';
-import { all, poll, type Waiting } from '../model/async.ts';
-import { displayName, type FoundContainer, isLive, stopSeconds } from '../model/container.ts';
+import { all } from '../model/async.ts';
+import { displayName, type FoundContainer, isLive } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
 import { msg, suggest } from '../model/message.ts';
 import type { ContainerRef, OperationOf } from '../plan/steps.ts';
 import { readyNow, untilReady } from '../readiness/wait.ts';
 import { refreshed, start, stop } from './containers.ts';
+import { untilIdle } from './drain.ts';
 import { JOB_PATIENCE_MS } from './remove.ts';
 import type { StepContext } from './step-context.ts';
-
-const POLL_MS = 100;
 
 export async function drainOld(
   { containers, afterwards }: OperationOf<'drain'>,
@@ -96,7 +88,7 @@ async function finishWork(workers: readonly FoundContainer[], context: StepConte
     progress.waiting(`the last job of ${busy.map(displayName).join(', ')}`);
     return watch.during((signal) =>
       all(busy, (each) =>
-        untilIdle(each, { ...context, signal }, undefined, (phase) => phase !== 'draining'),
+        untilIdle(each, { ...context, signal }, undefined, (now) => now?.phase !== 'draining'),
       ),
     );
   });
@@ -151,7 +143,7 @@ export async function restore(
           return [];
         }
         // A node of an earlier Rollcall version completes its drain first, which may exceed the ready timeout.
-        await untilIdle(container, context, undefined, (phase) => phase !== 'draining');
+        await untilIdle(container, context, undefined, (now) => now?.phase !== 'draining');
       }
     }
     return wasReady ? [node] : [];
@@ -208,19 +200,6 @@ async function signalDrain(
     }
   });
   return signaled.flat();
-}
-
-/** A node without a status has exited. @returns false on timeout */
-async function untilIdle(
-  container: FoundContainer,
-  context: Waiting & Pick<StepContext, 'engine'>,
-  timeoutMs = stopSeconds(container.spec?.env ?? {}) * 1000,
-  isOver = (phase: ReadStatus['phase']): boolean => phase === 'drained',
-): Promise<boolean> {
-  const isIdle = await poll(context, { everyMs: POLL_MS, timeoutMs }, async () =>
-    isOver((await readStatus(context.engine, container))?.phase ?? 'drained'),
-  );
-  return isIdle === true;
 }
 
 async function stopAndReport(container: FoundContainer, context: StepContext): Promise<void> {

@@ -11,7 +11,7 @@ import type { StepContext } from './step-context.ts';
 export const JOB_PATIENCE_MS = 5_000;
 
 export async function removeAll(
-  { containers, why, mayLeave, unlessDisplaced = [] }: Omit<OperationOf<'remove'>, 'do'>,
+  { containers, why, mayLeave, discardsLogs, unlessDisplaced = [] }: Omit<OperationOf<'remove'>, 'do'>,
   context: StepContext,
 ): Promise<void> {
   const { journal } = context;
@@ -25,18 +25,20 @@ export async function removeAll(
     journal.leaving.set(container.node, () => finishLeaving(container, stopping, why, context));
     return [];
   });
-  await removeStopped(stopped.flat(), why, context);
+  await removeStopped(stopped.flat(), why, context, discardsLogs);
 }
 
 async function removeStopped(
   stopped: readonly { readonly container: FoundContainer; readonly how: string }[],
   why: string | undefined,
   context: StepContext,
+  discardsLogs = false,
 ): Promise<void> {
-  await keepLogs(
-    context,
-    stopped.map(({ container }) => container),
-  );
+  if (!discardsLogs)
+    await keepLogs(
+      context,
+      stopped.map(({ container }) => container),
+    );
   await all(stopped, async ({ container, how }) => {
     await context.engine.remove(container.id);
     const before = how && why !== 'rollback' ? `${how} and ` : '';

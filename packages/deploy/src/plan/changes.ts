@@ -29,7 +29,7 @@ export interface BalancerChange {
 
 export interface ServiceChange extends ServiceKey {
   readonly kind: 'service';
-  /** `run` is for a job. `start` is for containers that are up to date, but stopped. */
+  /** `run` is for a job, or a script that has finished. `start` is for containers that are up to date, but stopped. */
   readonly action: 'create' | 'replace' | 'restart' | 'scale' | 'start' | 'run' | 'remove';
   /** The names of what differs. They never include the value of a variable, a setting or a secret. */
   readonly reasons: readonly string[];
@@ -49,7 +49,7 @@ export function serviceChanges(changes: readonly Change[]): ServiceChange[] {
 /** Whether the service starts to run a new spec, which is when its `before-deploy` and its jobs run. */
 export function isDeployed({ action, count, countBefore }: ServiceChange): boolean {
   // A spec that was deployed with 0 nodes has never run.
-  return count > 0 && (action === 'replace' || countBefore === 0);
+  return count > 0 && (action === 'replace' || action === 'run' || countBefore === 0);
 }
 
 /**
@@ -121,9 +121,10 @@ function changeOf(workload: Workload, found: readonly FoundContainer[]): Service
   };
   if (found.length === 0) return role === 'plain' && count === 0 ? undefined : change('create');
   const reasons = [...new Set(found.flatMap((each) => whyOutdated(each, workload)))];
-  if (reasons.length > 0) return change('replace', reasons);
+  const isFinished = found.length === count && found.every((each) => each.isFinished);
+  if (reasons.length > 0) return change(isFinished && !spec.isJob ? 'run' : 'replace', reasons);
   if (countBefore !== count) return change('scale');
-  if (found.length === count && found.every(({ isFinished }) => isFinished)) return undefined;
+  if (isFinished) return undefined;
   // An interrupted restart leaves two equal containers in a slot.
   const isWhole =
     found.length <= Math.max(count, 1) &&

@@ -43,7 +43,7 @@ export function planStages(
   const early = levels.flat().flatMap((workload): Stage[] => {
     const change = changeOf(workload);
     const hasHook = runsHooks && change && isDeployed(change) && workload.spec.beforeDeploy !== undefined;
-    if (!hasHook && change?.action !== 'run') return [];
+    if (!hasHook && !(change && workload.spec.isJob)) return [];
     const dependencies = allDependencies(workload, workloads);
     // Nodes that already serve do so until all hooks have passed.
     const isNeeded = (each: Workload) =>

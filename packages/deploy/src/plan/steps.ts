@@ -105,6 +105,8 @@ export type Operation =
       readonly why: string | undefined;
       /** Nothing needs their names or volumes, so a busy worker may finish its job while the plan continues. */
       readonly mayLeave?: boolean;
+      /** The history, which would hold them, is deleted too. */
+      readonly discardsLogs?: true;
       /** Skips the operation if any of these is drained or stopped. */
       readonly unlessDisplaced?: readonly FoundContainer[];
     }

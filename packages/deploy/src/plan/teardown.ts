@@ -1,21 +1,22 @@
 /** Plans `rollcall down`. */
 
 import { allContainers, type Cluster } from '../cluster/cluster.ts';
-import { killedText } from '../cluster/exits.ts';
 import { clearPending } from '../cluster/pending.ts';
-import type { DeployContext } from '../context.ts';
 import type { EngineNetwork } from '../engine/engine.ts';
-import { runPreStop } from '../execute/container-hooks.ts';
 import { removeAllHolders } from '../execute/holders.ts';
 import { disconnectApps, removeUnusedNetwork } from '../execute/networks.ts';
-import { all } from '../model/async.ts';
-import { type FoundContainer, isLive } from '../model/container.ts';
-import { CliError } from '../model/errors.ts';
-import { isLeaving, leavingContainers } from '../model/labels.ts';
+import {
+  removeAllCopies,
+  removeNetwork,
+  removeOneOffs,
+  settleVolumes,
+  type VolumeReport,
+} from '../execute/teardown.ts';
+import type { FoundContainer } from '../model/container.ts';
+import { leavingContainers } from '../model/labels.ts';
 import { abbreviate, counted } from '../model/message.ts';
 import { DEFINITION_LABEL } from '../model/network-settings.ts';
 import { oneOffContainers } from '../model/one-off.ts';
-import { removeCopies } from '../releases/copies.ts';
 import type { History } from '../releases/history.ts';
 import { writtenMounts } from '../risks/data.ts';
 import { externalVolumes, type KeptVolume, unusedVolumes } from '../volumes/unused.ts';
@@ -31,7 +32,7 @@ export interface Teardown {
   readonly service: string | undefined;
   readonly deletesVolumes: boolean;
   /** Receives each volume of the removed containers, even after a failure. */
-  report(volume: KeptVolume, outcome: 'kept' | 'deleted' | 'in use'): void;
+  readonly report: VolumeReport;
 }
 
 /** Balancers stop first, so that requests in flight complete while the nodes still respond. Databases stop last. */
@@ -83,7 +84,7 @@ function clusterRemoval(
     ...first,
     {
       changes: oneOffs.map(({ node }) => otherChange('remove', node, 'one-off container')),
-      operations: [call('remove one-offs', (context) => stopAndRemove(oneOffs, context))],
+      operations: [call('remove one-offs', (context) => removeOneOffs(oneOffs, context))],
     },
     ...STOP_ORDER.map((role) => roleRemoval(role, containers, scheduler)),
     {
@@ -122,43 +123,13 @@ function roleRemoval(
       role === 'balancer'
         ? members.map(({ node }) => otherChange('remove', node, role))
         : [...services].map((service) => otherChange('remove', service, abbreviate(nodesOf(service)))),
-    operations: [call('remove containers', (context) => stopAndRemove(own, context))],
+    operations: [{ do: 'remove', containers: own, why: 'cluster removed', discardsLogs: true }],
     cleanup: [
       role === 'balancer'
         ? call('remove holders', removeAllHolders)
         : call('disconnect apps', (context) => disconnectApps(own, context)),
     ],
   };
-}
-
-/** Unlike the `remove` operation, this keeps no logs: they would be discarded with the history. */
-async function stopAndRemove(
-  containers: readonly (FoundContainer | Pick<FoundContainer, 'id' | 'node'>)[],
-  context: DeployContext,
-): Promise<void> {
-  const { engine, progress } = context;
-  if (containers.length > 0) progress.waiting(`${containers.map(({ node }) => node).join(', ')} to stop`);
-  await all(containers, async (container) => {
-    const { id, node } = container;
-    if ('role' in container) await runPreStop(container, context);
-    await engine.stop(id);
-    // A leaving worker belongs to the command that waits for it, which may have removed it by now.
-    if ('role' in container && container.role === 'backend' && isLive(container) && !isLeaving(container)) {
-      const killed = killedText(container, await engine.life(id));
-      if (killed) progress.warn(`${node} ${killed}`);
-    }
-    await engine.remove(id);
-    progress.done(node, 'stopped and removed');
-  });
-}
-
-async function removeAllCopies(
-  deletesData: boolean,
-  { name, engine, progress }: DeployContext,
-): Promise<void> {
-  const volumes = await engine.hostFiles.copies(name);
-  if (deletesData) await all(volumes, (volume) => engine.removeVolume(volume));
-  else await removeCopies(volumes, engine, progress);
 }
 
 /** Lets the next deploy notice that a service does not return to its volumes. */
@@ -173,24 +144,4 @@ async function recordLeftData(teardown: Teardown): Promise<void> {
     .filter(({ type, source }) => type === 'volume' && (!deletesVolumes || external.includes(source)));
   const { app } = history;
   if (volumes.length > 0) await history.setApp({ ...app, left: [...(app.left ?? []), ...volumes] });
-}
-
-async function settleVolumes(
-  { cluster, report }: Teardown,
-  doomed: readonly string[],
-  { engine, read }: DeployContext,
-): Promise<void> {
-  for (const volume of unusedVolumes(allContainers(cluster), allContainers(await read()))) {
-    if (!doomed.includes(volume.source)) report(volume, 'kept');
-    else report(volume, (await engine.removeVolume(volume.source)) ? 'deleted' : 'in use');
-  }
-}
-
-/** @throws CliError `NETWORK_IN_USE` */
-async function removeNetwork({ id, name }: EngineNetwork, { engine }: DeployContext): Promise<void> {
-  const users = await engine.networkUsers(id);
-  if (users.length === 0) return await engine.removeNetwork(id);
-  throw new CliError('NETWORK_IN_USE', `the network "${name}" is still in use by ${users.join(', ')}`, {
-    advice: 'Rollcall only stops containers that it started. Stop the others, then run this command again.',
-  });
 }

@@ -1,25 +1,18 @@
 /** Plans the changes to which containers receive requests: `add`, `remove`, `drain` and `maintenance`. */
-import { setDrained } from '../cluster/node-status.ts';
-import { readerWithUnmanagedNodes } from '../cluster/unmanaged.ts';
-import type { DeployContext } from '../context.ts';
-import { type DrainResult, untilDrained } from '../drain.ts';
-import { appSidecars, disconnectApps } from '../execute/networks.ts';
-import { all } from '../model/async.ts';
+
+import type { DrainResult } from '../execute/drain.ts';
+import { disconnectApps } from '../execute/networks.ts';
 import {
-  type DesiredContainer,
-  displayName,
-  type FoundContainer,
-  liveBalancers,
-} from '../model/container.ts';
+  connectApp,
+  disconnectUnlessAdded,
+  drainNode,
+  setMaintenance,
+  undrainNode,
+} from '../execute/traffic.ts';
+import { type DesiredContainer, displayName, type FoundContainer } from '../model/container.ts';
 import type { EngineContainer } from '../model/engine-container.ts';
-import { CliError } from '../model/errors.ts';
-import { msg, suggest } from '../model/message.ts';
-import { untilReady } from '../readiness/wait.ts';
 import { otherChange } from './changes.ts';
 import { call, type Step } from './steps.ts';
-
-/** This program is in every balancer's container. The balancers share the mode with each other. */
-const MAINTENANCE = '/opt/rollcall/bin/maintenance';
 
 export interface DesiredTraffic {
   readonly added?: AddedApp;
@@ -63,16 +56,10 @@ function addStep({ app, isConnected, sidecar, old }: AddedApp): Step {
   if (isConnected) return { changes: [change], operations };
   return {
     changes: [otherChange('connect', app.name, "to the cluster's network"), change],
-    operations: [call('connect app', ({ engine, name }) => engine.connect(name, app.id)), ...operations],
+    operations: [call('connect app', (context) => connectApp(app, context)), ...operations],
     // The original error is more useful than a failure of this cleanup.
     always: [call('disconnect app', (context) => disconnectUnlessAdded(app, context).catch(() => undefined))],
   };
-}
-
-/** Only a sidecar's label records that `add` connected the app. Without one, the app would block `down`. */
-async function disconnectUnlessAdded(app: EngineContainer, { read }: DeployContext): Promise<void> {
-  const { containers, engine, name } = await read();
-  if (appSidecars(app.name, containers).length === 0) await engine.disconnect(name, app.id);
 }
 
 function removeStep(sidecar: FoundContainer): Step {
@@ -86,24 +73,16 @@ function removeStep(sidecar: FoundContainer): Step {
 }
 
 function drainStep(node: FoundContainer, report: (result: DrainResult) => void): Step {
-  const drain = call('drain', async (context) => {
-    await setDrained(context.engine, node, true);
-    report(await untilDrained(context.engine, node, context));
-  });
   return {
     changes: [otherChange('drain', displayName(node), 'its container keeps running')],
-    operations: [drain],
+    operations: [call('drain', async (context) => report(await drainNode(node, context)))],
   };
 }
 
 function undrainStep(node: FoundContainer): Step {
-  const undrain = call('undrain', async (context) => {
-    await setDrained(context.engine, node, false);
-    await untilReady([node.node], { ...context, read: readerWithUnmanagedNodes(context) });
-  });
   return {
     changes: [otherChange('undrain', displayName(node), 'it returns to the rotation')],
-    operations: [undrain],
+    operations: [call('undrain', (context) => undrainNode(node, context))],
   };
 }
 
@@ -113,22 +92,4 @@ function maintenanceStep(service: string, isOn: boolean): Step {
     changes: [otherChange('set', service, `maintenance mode ${mode}`)],
     operations: [call('maintenance', (context) => setMaintenance(service, mode, context))],
   };
-}
-
-/** @throws CliError `NODE_DOWN` */
-async function setMaintenance(
-  service: string,
-  mode: string,
-  { engine, containers }: DeployContext,
-): Promise<void> {
-  await all(liveBalancers(containers), async ({ id, node }) => {
-    const result = await engine.exec(id, [MAINTENANCE, mode, service]);
-    if (!result || result.exitCode === 0) return;
-    const problem = `${node}: ${result.stderr.trim()}`;
-    throw new CliError('NODE_DOWN', `a balancer could not change the maintenance mode: ${problem}`, {
-      advice: problem.includes('the limit of')
-        ? 'First take another service out of maintenance mode, with --undo.'
-        : msg`Older balancers do not support maintenance mode. Run ${suggest('upgrade')}.`,
-    });
-  });
 }

@@ -48,9 +48,14 @@ export function plainOptions({ spec, finishing, watchedCommand }: DesiredContain
     options: {
       ...(entrypoint !== undefined && { Entrypoint: [entrypoint] }),
       ...(command && { Cmd: [...command] }),
-      ...(watchedCommand && { Entrypoint: [...watchedCommand], Cmd: [] }),
+      // The command stays apart, because an image that is recovered from the container inherits its entrypoint.
+      ...(watchedCommand && {
+        Entrypoint: watchedCommand.slice(0, watchedCommand.length - (command?.length ?? 0)),
+      }),
       ...(tty && { Tty: true, OpenStdin: stdinOpen }),
-      ExposedPorts: Object.fromEntries([...ports.map(({ target }) => target), ...(extras.exposedPorts ?? [])].map((port) => [port, {}])),
+      ExposedPorts: Object.fromEntries(
+        [...ports.map(({ target }) => target), ...(extras.exposedPorts ?? [])].map((port) => [port, {}]),
+      ),
       ...(stopSignal !== undefined && { StopSignal: stopSignal }),
       StopTimeout: stopSeconds,
     },

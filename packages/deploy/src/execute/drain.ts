@@ -1,12 +1,11 @@
 import type { BackendStatus } from '@rollcall/backend';
 import * as v from 'valibot';
-import { type ReadStatus, readStatus, workerState } from './cluster/node-status.ts';
-import type { DeployContext } from './context.ts';
-import type { Engine } from './engine/engine.ts';
-import { poll } from './model/async.ts';
-import { displayName, type FoundContainer, stopSeconds } from './model/container.ts';
-import { CliError } from './model/errors.ts';
-import { msg, suggest } from './model/message.ts';
+import { type ReadStatus, readStatus, workerState } from '../cluster/node-status.ts';
+import type { DeployContext } from '../context.ts';
+import { poll, type Waiting } from '../model/async.ts';
+import { displayName, type FoundContainer, stopSeconds } from '../model/container.ts';
+import { CliError } from '../model/errors.ts';
+import { msg, suggest } from '../model/message.ts';
 
 const POLL_MS = 100;
 /** This is added to the node's own drain timeout, because the signal may arrive late on a busy host. */
@@ -33,30 +32,40 @@ const drainStatus = v.object({
   }),
 });
 
-/** @throws CliError `NOT_DRAINED` */
-export async function untilDrained(
-  engine: Engine,
+const drainTimeoutMs = ({ spec }: FoundContainer) => stopSeconds(spec?.env ?? {}) * 1000;
+
+/** Waits for the end of a drain. A node without a status has exited. @returns false on timeout */
+export async function untilIdle(
   container: FoundContainer,
-  { progress, signal, clock }: Pick<DeployContext, 'progress' | 'signal' | 'clock'>,
-): Promise<DrainResult> {
+  context: Waiting & Pick<DeployContext, 'engine'>,
+  timeoutMs = drainTimeoutMs(container),
+  isOver = (status: ReadStatus | undefined): boolean => !status || status.phase === 'drained',
+): Promise<boolean> {
+  const check = async () => isOver(await readStatus(context.engine, container));
+  return (await poll(context, { everyMs: POLL_MS, timeoutMs }, check)) === true;
+}
+
+/** Like `untilIdle`, and reports the requests in flight. @throws CliError `NOT_DRAINED` */
+export async function untilDrained(container: FoundContainer, context: DeployContext): Promise<DrainResult> {
   const node = displayName(container);
-  const timeoutMs = stopSeconds(container.spec?.env ?? {}) * 1000 + GRACE_MS;
+  const timeoutMs = drainTimeoutMs(container) + GRACE_MS;
   let peaks: ReadonlyMap<string, number> = new Map();
-  const result = await poll<DrainResult>({ clock, signal }, { everyMs: POLL_MS, timeoutMs }, async () => {
-    const status = await readStatus(engine, container);
+  let last: ReadStatus | undefined;
+  const isDrained = await untilIdle(container, context, timeoutMs, (status) => {
+    last = status;
     const balancers = balancerDrains(status);
     peaks = updatePeaks(peaks, balancers);
-    if (status?.phase === 'drained') {
-      progress.end();
-      return workerState(status)
-        ? { kind: 'worker', hasExited: v.is(exitedWorker, status.roleStatus) }
-        : { kind: 'server', balancers, peaks };
-    }
+    if (status?.phase === 'drained') return true;
     const inFlight = balancers.map((each) => `${each.node}: ${each.inFlight ?? '?'} in flight`);
-    progress.waiting([`${node} to drain`, ...inFlight].join(', '));
+    context.progress.waiting([`${node} to drain`, ...inFlight].join(', '));
     return false;
   });
-  if (result) return result;
+  if (isDrained) {
+    context.progress.end();
+    return workerState(last)
+      ? { kind: 'worker', hasExited: v.is(exitedWorker, last?.roleStatus) }
+      : { kind: 'server', balancers: balancerDrains(last), peaks };
+  }
   throw new CliError('NOT_DRAINED', `${node} did not drain within ${timeoutMs / 1000} s`, {
     advice: msg`See ${suggest(`logs ${node}`)}.`,
   });

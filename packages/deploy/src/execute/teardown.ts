@@ -1,0 +1,53 @@
+/** The operations that only `rollcall down` has. */
+
+import { allContainers, type Cluster } from '../cluster/cluster.ts';
+import type { DeployContext } from '../context.ts';
+import type { EngineNetwork } from '../engine/engine.ts';
+import { all } from '../model/async.ts';
+import type { FoundContainer } from '../model/container.ts';
+import { CliError } from '../model/errors.ts';
+import { removeCopies } from '../releases/copies.ts';
+import { type KeptVolume, unusedVolumes } from '../volumes/unused.ts';
+
+export type VolumeReport = (volume: KeptVolume, outcome: 'kept' | 'deleted' | 'in use') => void;
+
+export async function removeOneOffs(
+  containers: readonly Pick<FoundContainer, 'id' | 'node'>[],
+  { engine, progress }: DeployContext,
+): Promise<void> {
+  await all(containers, async ({ id, node }) => {
+    progress.waiting(`${node} to stop`);
+    await engine.stop(id);
+    await engine.remove(id);
+    progress.done(node, 'stopped and removed');
+  });
+}
+
+export async function removeAllCopies(
+  deletesData: boolean,
+  { name, engine, progress }: DeployContext,
+): Promise<void> {
+  const volumes = await engine.hostFiles.copies(name);
+  if (deletesData) await all(volumes, (volume) => engine.removeVolume(volume));
+  else await removeCopies(volumes, engine, progress);
+}
+
+export async function settleVolumes(
+  { cluster, report }: { readonly cluster: Cluster; readonly report: VolumeReport },
+  doomed: readonly string[],
+  { engine, read }: DeployContext,
+): Promise<void> {
+  for (const volume of unusedVolumes(allContainers(cluster), allContainers(await read()))) {
+    if (!doomed.includes(volume.source)) report(volume, 'kept');
+    else report(volume, (await engine.removeVolume(volume.source)) ? 'deleted' : 'in use');
+  }
+}
+
+/** @throws CliError `NETWORK_IN_USE` */
+export async function removeNetwork({ id, name }: EngineNetwork, { engine }: DeployContext): Promise<void> {
+  const users = await engine.networkUsers(id);
+  if (users.length === 0) return await engine.removeNetwork(id);
+  throw new CliError('NETWORK_IN_USE', `the network "${name}" is still in use by ${users.join(', ')}`, {
+    advice: 'Rollcall only stops containers that it started. Stop the others, then run this command again.',
+  });
+}
