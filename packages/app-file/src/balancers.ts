@@ -77,7 +77,10 @@ export async function balancerSpecs(
   // Services that were added with `rollcall up` keep their published ports.
   const others = containers.flatMap(({ spec }) => (spec?.isFromFile ? [] : (spec?.routes ?? [])));
   const published = containers.flatMap(({ spec }) => Object.keys(spec?.published?.tcp ?? {}).map(Number));
-  const first = firstPorts(app, tcpPortsOf(others).filter((port) => published.includes(port)));
+  const first = firstPorts(
+    app,
+    tcpPortsOf(others).filter((port) => published.includes(port)),
+  );
   const userOf = portUser(engine, all, name);
   const volumes = mountedVolumes(keys['balancer-volume'] ?? [], project);
   const found = regularBalancers(containers);
@@ -110,9 +113,7 @@ function firstPorts(app: App, kept: readonly number[]): Published {
     'https-port': keys['https-port'],
     stats: keys.stats,
     // An sni: route may share the port of HTTPS, which is published anyway.
-    publish: [...tcpPortsOf(routes), ...kept].filter(
-      (port) => port !== httpsPort,
-    ),
+    publish: [...tcpPortsOf(routes), ...kept].filter((port) => port !== httpsPort),
   };
   return firstBalancerPorts(options, routes, []);
 }
@@ -131,7 +132,9 @@ export function portConflicts(app: App): Problem[] {
     ['', DUAL_STACK, other, other.includes(':') ? '::' : '0.0.0.0'].includes(one);
   return app.services.flatMap(({ service, spec, count }) =>
     (spec.extras?.ports ?? []).flatMap(({ target, address, hostPort }) => {
-      const other = wanted.find(({ port, on }) => String(port) === hostPort && (covers(on, address) || covers(address, on)));
+      const other = wanted.find(
+        ({ port, on }) => String(port) === hostPort && (covers(on, address) || covers(address, on)),
+      );
       if (!other || count === 0 || !target.endsWith('/tcp')) return [];
       const reason = `has ${hostPort}, which the balancer publishes too: change it, or ${EXTENSION}.${other.key}`;
       return [{ path: ['services', service, 'ports'], reason }];

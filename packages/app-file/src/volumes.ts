@@ -17,15 +17,14 @@ import type { App } from './file/app.ts';
 /** @throws CliError `VOLUME_ABSENT`, `VOLUME_IN_USE` */
 export async function requireUsableVolumes({ volumes, services }: App, cluster: Cluster): Promise<void> {
   const { name, engine, all } = cluster;
-  for (const volume of volumes.filter(({ isExternal }) => isExternal)) {
-    if (await engine.volumes.exists(volume.name)) continue;
-    throw new CliError(
-      'VOLUME_ABSENT',
-      `the engine at ${engine.host} has no external volume "${volume.name}"`,
-      {
-        advice: `Create it there with \`docker volume create ${volume.name}\`.`,
-      },
-    );
+  const absent: string[] = [];
+  for (const volume of volumes.filter(({ isExternal }) => isExternal))
+    if (!(await engine.volumes.exists(volume.name))) absent.push(volume.name);
+  if (absent.length > 0) {
+    const names = absent.map((each) => `"${each}"`).join(', ');
+    throw new CliError('VOLUME_ABSENT', `the engine at ${engine.host} has no external volume ${names}`, {
+      advice: absent.map((each) => `Create it there with \`docker volume create ${each}\`.`),
+    });
   }
   const own = serviceContainers(cluster).filter(
     ({ spec, service }) => spec?.isFromFile || services.some((each) => each.service === service),

@@ -2,7 +2,7 @@
 
 import { CliError, NO_PORT } from '@rollcall/deploy';
 import { DEFAULT_ROUTE } from '@rollcall/membership';
-import { DEBUG_PORT, ONE_OFF } from './known.ts';
+import { isDebugPort, ONE_OFF } from './known.ts';
 import { guessMain, hasHttpRoute, namedService } from './main-service.ts';
 import {
   isApp,
@@ -133,9 +133,10 @@ function whyUnrouted(
   if (mappings.length === 0)
     return whyNotBehind(service, all) ?? (knownPort(service, all) ? undefined : UNKNOWN_PORT);
   const main = mainMapping(service);
-  if (!main || !mayBeHttp(main)) return 'it does not seem to serve HTTP';
+  if (!main || !mayBeHttp(main, service)) return 'it does not seem to serve HTTP';
   // The further ports of the project's own code are usually for development.
-  const hasMore = !build && mappings.some(({ target }) => target !== main.target && !DEBUG_PORT.test(target));
+  const hasMore =
+    !build && mappings.some(({ target }) => target !== main.target && !isDebugPort(target, service));
   return hasMore && !isWanted ? 'it publishes several ports, and a route leads to one' : undefined;
 }
 
@@ -168,6 +169,9 @@ function servesNothing(service: Service, all: readonly Service[]): boolean {
     ? exposed.length > 0 && !isWorker({ ...service, name: '' })
     : exposed.length > 0 || (dockerfile?.ports.length && knownPort(service, all));
   return (
-    isWorker(service) && !isCalled && !isExposed && mappings.every(({ target }) => DEBUG_PORT.test(target))
+    isWorker(service) &&
+    !isCalled &&
+    !isExposed &&
+    mappings.every(({ target }) => isDebugPort(target, service))
   );
 }

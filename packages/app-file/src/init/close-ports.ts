@@ -3,17 +3,33 @@ import * as v from 'valibot';
 import { EXTENSION } from '../file/extension.ts';
 import { mappingAt } from '../file/values.ts';
 import type { Draft } from './draft.ts';
-import { DATA_PORT, DEBUG_PORT, TLS_PORT } from './known.ts';
+import { DATA_PORT, isDebugPort, MAIL_PORT, MEDIA_PORT, TLS_PORT } from './known.ts';
 import { isPublic, onLoopback, type PortMapping, portEntry, readPort } from './port-mapping.ts';
-import { isProxy } from './service-kind.ts';
-import { mainMapping } from './service-port.ts';
+import { isApp, isProxy } from './service-kind.ts';
+import { isTcp, mainMapping } from './service-port.ts';
 import type { Service } from './services.ts';
 import type { Variables } from './variables.ts';
 
-/** Whether a port of the plain container that clients reach directly is meant for them. */
-export function staysPublic(port: PortMapping, service: Service): boolean {
+/**
+ * Whether a port of a plain container is meant for clients.
+ *
+ * @param front the one that they reach directly
+ */
+export function staysPublic(
+  port: PortMapping,
+  service: Service,
+  front: Service | undefined,
+  all: readonly Service[],
+): boolean {
   const { target, published } = port;
-  if (!isPublic(port) || DATA_PORT.test(target) || DEBUG_PORT.test(target)) return false;
+  if (!isPublic(port) || DATA_PORT.test(target) || isDebugPort(target, service) || !isApp(service, all))
+    return false;
+  // Unlike a relay for development, a mail server offers IMAP over TLS.
+  const isMail =
+    MAIL_PORT.test(published) &&
+    all.some(({ mappings }) => mappings.some((each) => each.published === '993'));
+  if (isMail || (!isTcp(port) && MEDIA_PORT.test(target))) return true;
+  if (service !== front) return false;
   // A proxy's further ports include its dashboard or admin API.
   const isDashboard = /traefik/.test(service.baseImage) && target === '8080' && published !== '80';
   const isWeb = TLS_PORT.test(target) || published === '443' || target === mainMapping(service)?.target;

@@ -54,8 +54,7 @@ export function complete(top: Draft, drafts: Drafts, additions: Additions): void
     for (const { path, name } of service.layers) {
       const draft = drafts.get(path);
       if (!draft || service === main) continue;
-      if (!isNode)
-        closePorts(draft, name, variables, (port) => service === front && staysPublic(port, service));
+      if (!isNode) closePorts(draft, name, variables, (port) => staysPublic(port, service, front, services));
       else if (wasLocal && name === service.name) closeTcpRoutes(draft, name);
     }
   }
@@ -99,7 +98,7 @@ function placeBalancer(
   if (key('http') === undefined && taken.includes(usual) && !https) {
     let port = Number(main && mainMapping(main)?.published) || LOCAL_HTTP;
     while (taken.includes(port)) port += 1;
-    top.set([EXTENSION, 'http'], String(port), `another service uses ${usual}`);
+    top.set([EXTENSION, 'http'], String(port), `leaves ${usual} to another service`);
   }
   if (host !== undefined && isForServer && key('bind') === undefined)
     top.set([EXTENSION, 'bind'], isRouted || key('http') === undefined ? DUAL_STACK : LOOPBACK);

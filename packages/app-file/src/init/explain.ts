@@ -14,13 +14,13 @@ export function explanations({ main, front, nodes, reasons }: Choices, all: read
     if (reason !== UNKNOWN_PORT) return line;
     return msg`${line} For zero downtime, run ${suggest(`init --service ${name} --port PORT`)}, with ${NO_PORT} for a worker.`;
   });
-  const open = new Set(
-    front?.mappings.filter((each) => staysPublic(each, front)).map((each) => each.published || each.target),
-  );
-  if (open.size > 0)
-    lines.push(
-      `Clients reach ${front?.name} directly on ${[...open].join(', ')}, so replacing it interrupts them.`,
-    );
+  const plain = all.filter((each) => !each.isNode && !nodes.some(({ service }) => service === each));
+  for (const service of plain) {
+    const open = service.mappings.filter((each) => staysPublic(each, service, front, all));
+    const ports = [...new Set(open.map((each) => each.published || each.target))].join(', ');
+    if (ports)
+      lines.push(`Clients reach ${service.name} directly on ${ports}, so replacing it interrupts them.`);
+  }
   if (front && isProxy(front) && whyInFront(front)) {
     const command = suggest('init --service APP --route HOST --https');
     lines.push(
@@ -47,10 +47,9 @@ export function explanations({ main, front, nodes, reasons }: Choices, all: read
     lines.push(
       msg`No service looks like a web app, so none has a route. To add one, run ${suggest('init --service NAME')}.`,
     );
-  const undecided = all.filter(
-    (each) => !each.isNode && !reasons.has(each) && !nodes.some(({ service }) => service === each),
-  );
-  for (const each of undecided.filter((each) => isApp(each, all) && !whyNotBehind(each, all))) {
+  for (const each of plain.filter(
+    (each) => !reasons.has(each) && isApp(each, all) && !whyNotBehind(each, all),
+  )) {
     if (calledPorts(each, all.filter(isProxy)).length > 0 || (each.build && !ONE_OFF.test(each.name)))
       lines.push(
         msg`${each.name} stays a plain container. For zero downtime, run ${suggest(`init --service ${each.name}`)}.`,

@@ -116,6 +116,16 @@ describe('a plain container in front', () => {
   });
 });
 
+it.each([
+  [['10000:10000/udp'], true],
+  [['25:25', '993:993'], true],
+  [['25:25'], false],
+  [['8125:8125/udp'], false],
+])('keeps %j of another service public: %s', async (ports, isKept) => {
+  const { data } = await init(services(WEB, `other: { image: a, ports: [${ports}] }`), SERVER);
+  expect(data).toHaveProperty('services.other.ports', isKept ? ports : [`127.0.0.1:${ports}`]);
+});
+
 it('moves the balancer off a port that another service publishes', async () => {
   const { data } = await init(services(WEB, 'adminer: { image: adminer, ports: [8080:8080] }'));
   expect(data['x-rollcall']).toEqual({ http: 8000 });

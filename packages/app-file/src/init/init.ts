@@ -3,9 +3,11 @@ import { CliError, DEFAULT_SERVICE, isClusterName, serverName, type Text } from 
 import { EXTENSION } from '../file/extension.ts';
 import { isAppFile, type Selection } from '../find-files.ts';
 import { chooseNodes, type MainService, type NodeChoice } from './choose-nodes.ts';
+import { staysPublic } from './close-ports.ts';
 import { complete } from './complete.ts';
 import { Draft } from './draft.ts';
 import { explanations, leakWarnings, nodeWarnings } from './explain.ts';
+import type { PortMapping } from './port-mapping.ts';
 import { type Service, ServiceReader } from './services.ts';
 import { findSources, writeSource } from './sources.ts';
 import { readVariables } from './variables.ts';
@@ -24,8 +26,8 @@ export interface InitResult {
   readonly warnings: readonly Text[];
   /** The reasons for its choices. */
   readonly notes: readonly Text[];
-  /** Whether this run has meant to take a service's ports off a server's public addresses. */
-  isPrivate(service: string): boolean;
+  /** Whether this run has meant to take a port off a server's public addresses. */
+  isPrivate(service: string, port: PortMapping): boolean;
 }
 
 /**
@@ -80,7 +82,8 @@ export async function initAppFile(directory: string, options: InitOptions): Prom
       ...nodes.flatMap((node) => nodeWarnings(node, node.service === main)),
       ...leakWarnings(services, directory),
     ],
-    isPrivate: (service) => isForServer && service !== front?.name,
+    isPrivate: (name, port) =>
+      isForServer && !services.some((each) => each.name === name && staysPublic(port, each, front, services)),
   };
 }
 

@@ -13,7 +13,7 @@ function images(names: string): RegExp {
 /** Two containers of these must never run side by side, even if the project builds its own image of them. */
 export const DATA_STORE = images(`
   postgres postgresql postgis pgvector timescaledb mysql mysql-server mariadb mongo mongodb redis redismod redis-stack
-  valkey memcached rabbitmq elasticsearch opensearch mssql/server azure-sql-edge minio clickhouse-server kafka redpanda
+  valkey memcached rabbitmq elasticsearch opensearch mssql/server azure-sql-edge minio clickhouse(-server)? kafka redpanda
   zookeeper cassandra cockroach couchdb dynamodb-local etcd influxdb meilisearch nats neo4j qdrant solr typesense weaviate`);
 
 /** These give access to data or to the host, often without a password, so they only get a route with --service. */
@@ -54,10 +54,16 @@ export const BASE_PORTS: readonly (readonly [RegExp, number])[] = [
 
 export const WEB_PORT = /^(80|[345]000|4200|8[01]\d\d|8888|9000)$/;
 export const TLS_PORT = /^8?443$/;
-/** Debuggers and live reload. */
-export const DEBUG_PORT = /^(2345|5005|5678|5858|9003|9229|9230|24678|35729)$/;
+/** TURN, WebRTC and WireGuard, over UDP. */
+export const MEDIA_PORT = /^(3478|5349|7882|8443|10000|51820)$/;
+export const MAIL_PORT = /^(25|110|143|465|587|993|995|4190)$/;
 /** Databases, queues and DNS resolvers. */
 export const DATA_PORT =
   /^(53|1433|1521|2181|2379|3306|4222|5432|5672|6379|6432|7687|9042|9092|9200|11211|26257|27017)$/;
 /** FTP, SSH, mail, LDAP, MQTT, RTMP, XMPP and game servers. */
 export const NOT_HTTP_PORT = /^(21|22|25|143|389|465|587|993|1883|1935|2222|5222|25565|27015|64738)$/;
+
+/** Debuggers and live reload. n8n serves its site on the port of Python's debugger. */
+export function isDebugPort(port: string, { baseImage }: { readonly baseImage: string }): boolean {
+  return /^(2345|5005|5678|5858|9003|9229|9230|24678|35729)$/.test(port) && !baseImage.includes('n8n');
+}

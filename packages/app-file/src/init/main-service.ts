@@ -1,6 +1,6 @@
 /** Finds the service that receives the site's requests. */
 import { CliError, DEFAULT_SERVICE, didYouMean } from '@rollcall/deploy';
-import { DEBUG_PORT } from './known.ts';
+import { isDebugPort } from './known.ts';
 import { isDependency, isProxy, isWorker, whyInFront } from './service-kind.ts';
 import { calledPorts, knownPort, mainMapping, ownPort, restrictedAddress } from './service-port.ts';
 import type { Service } from './services.ts';
@@ -21,7 +21,7 @@ export function hasHttpRoute(service: Service): boolean {
 
 /** @throws CliError `USAGE` if the guess would make a service public that the file keeps private */
 export function guessMain(apps: readonly Service[], isForServer: boolean): Service | undefined {
-  const isPublished = (each: Service) => each.mappings.some(({ target }) => !DEBUG_PORT.test(target));
+  const isPublished = (each: Service) => each.mappings.some(({ target }) => !isDebugPort(target, each));
   const isOpen = (each: Service) => isPublished(each) && restrictedAddress(each) === undefined;
   const hasWebPort = (each: Service) => /^(80|443)$/.test(mainMapping(each)?.published ?? '');
   const isInFront = (each: Service) => !isDependency(each, apps);

@@ -5,16 +5,17 @@ import { Project, type ProjectSession } from '../file/project.ts';
 import type { Selection } from '../find-files.ts';
 import { allProblems, readDocument } from '../read-app.ts';
 import { parseComposeContent } from './compose-services.ts';
+import type { InitResult } from './init.ts';
 import { isPublic, readPort } from './port-mapping.ts';
 
 /**
  * Returns a line for each reason why `rollcall deploy` would reject the app file. It needs Compose, but no engine.
  *
- * @param isPrivate selects the services whose public ports are reported, such as those from a file outside the project
+ * @param isPrivate selects the public ports that are reported, such as those from a file outside the project
  */
 export async function remainingProblems(
   selection: Selection,
-  isPrivate: (service: string) => boolean,
+  isPrivate: InitResult['isPrivate'],
   session: ProjectSession,
 ): Promise<readonly Text[]> {
   try {
@@ -29,10 +30,12 @@ export async function remainingProblems(
   }
 }
 
-function publicPorts(document: unknown, isPrivate: (service: string) => boolean): Problem[] {
+function publicPorts(document: unknown, isPrivate: InitResult['isPrivate']): Problem[] {
   return Object.entries(parseComposeContent(document)?.services ?? {}).flatMap(([name, service]) => {
-    const open = (service.ports ?? []).map((entry) => readPort(entry, {})).filter(isPublic);
-    if (open.length === 0 || runsAsNodes(service) || !isPrivate(name)) return [];
+    const open = (service.ports ?? [])
+      .map((entry) => readPort(entry, {}))
+      .filter((port) => isPublic(port) && isPrivate(name, port));
+    if (open.length === 0 || runsAsNodes(service)) return [];
     const targets = open.map(({ target }) => target).join(', ');
     const reason = `makes ${targets} public on the server: add the address 127.0.0.1 in the file that defines it`;
     return [{ path: ['services', name, 'ports'], reason }];

@@ -54,7 +54,7 @@ export function isApp(service: Service, all: readonly Service[]): boolean {
   );
   const ports = [...mappings, ...exposed];
   const isDataStore =
-    DATA_STORE.test(baseImage) ||
+    [baseImage, name].some((each) => DATA_STORE.test(each)) ||
     /^(db|database)$/.test(name) ||
     (ports.length > 0 && ports.every(({ target }) => DATA_PORT.test(target)));
   const isAdminTool = ADMIN_TOOL.test(`${name} ${baseImage}`) || /\bflower\b/.test(commandLine);

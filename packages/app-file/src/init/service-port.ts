@@ -1,7 +1,7 @@
 /** Finds the port on which a service listens. */
 import { DEFAULT_SERVICE } from '@rollcall/deploy';
 import { OWN_PORTS } from '../service-spec.ts';
-import { BASE_PORTS, DATA_PORT, DEBUG_PORT, NOT_HTTP_PORT, SERVER, TLS_PORT, WEB_PORT } from './known.ts';
+import { BASE_PORTS, DATA_PORT, isDebugPort, NOT_HTTP_PORT, SERVER, TLS_PORT, WEB_PORT } from './known.ts';
 import { isPublic, type PortMapping } from './port-mapping.ts';
 import { isDependency, isProxy } from './service-kind.ts';
 import type { Service } from './services.ts';
@@ -14,7 +14,7 @@ export function knownPort(service: Service, all: readonly Service[]): string | u
   const target = (mapping?: PortMapping) => mapping?.written.target.replace(/^(\d+)-\d+$/, '$1');
   const published = mainMapping(service);
   const command = service.commandLine || service.dockerfile?.command || '';
-  if (published && !DEBUG_PORT.test(published.target)) return target(published);
+  if (published && !isDebugPort(published.target, service)) return target(published);
   const [called] = calledPorts(service, all);
   const proxies = all.filter((each) => isProxy(each) && isDependency(service, [each]));
   const usesSocket = /unix:|\.sock\b/.test([command, ...proxies.map((each) => each.configuration)].join());
@@ -55,7 +55,9 @@ function imagePort(service: Service, all: readonly Service[]): number | undefine
     command && !/fpm|nginx|apache/.test(command)
       ? undefined
       : BASE_PORTS.find(([image]) => image.test(baseImage));
-  return dockerfile?.ports.find((port) => !DEBUG_PORT.test(String(port))) ?? ownPort(service) ?? base?.[1];
+  return (
+    dockerfile?.ports.find((port) => !isDebugPort(String(port), service)) ?? ownPort(service) ?? base?.[1]
+  );
 }
 
 /** The default port of an image that contains the Rollcall runtime, and so cannot run as a plain container. */
@@ -64,24 +66,22 @@ export function ownPort({ baseImage }: Service): number | undefined {
 }
 
 /** The entry of `ports` that is most likely the site's. */
-export function mainMapping({ mappings }: Service): PortMapping | undefined {
+export function mainMapping(service: Service): PortMapping | undefined {
   const doubts = (each: PortMapping) =>
     [
       each.published !== '80',
       each.target !== '80',
-      !mayBeHttp(each),
+      !mayBeHttp(each, service),
       each.target.includes('-'),
       !isPublic(each),
       !WEB_PORT.test(each.target),
     ].join();
-  return mappings.filter(isTcp).sort((one, other) => doubts(one).localeCompare(doubts(other)))[0];
+  return service.mappings.filter(isTcp).sort((one, other) => doubts(one).localeCompare(doubts(other)))[0];
 }
 
-export function mayBeHttp(mapping: PortMapping): boolean {
-  return (
-    isTcp(mapping) &&
-    ![TLS_PORT, DEBUG_PORT, DATA_PORT, NOT_HTTP_PORT].some((each) => each.test(mapping.target))
-  );
+export function mayBeHttp(mapping: PortMapping, service: Service): boolean {
+  const isOther = [TLS_PORT, DATA_PORT, NOT_HTTP_PORT].some((each) => each.test(mapping.target));
+  return isTcp(mapping) && !isOther && !isDebugPort(mapping.target, service);
 }
 
 export function isTcp({ protocol }: PortMapping): boolean {
@@ -92,7 +92,7 @@ export function isTcp({ protocol }: PortMapping): boolean {
 export function tcpRoute(service: Service): string | undefined {
   const { published = '', target = '', written } = mainMapping(service) ?? {};
   const isOpen = /^[^-]+$/.test(published) && restrictedAddress(service) === undefined;
-  return isOpen && !/^(80|443)$/.test(published) && !DEBUG_PORT.test(target)
+  return isOpen && !/^(80|443)$/.test(published) && !isDebugPort(target, service)
     ? `tcp:${written?.published}`
     : undefined;
 }
