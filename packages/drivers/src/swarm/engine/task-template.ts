@@ -40,8 +40,8 @@ export function nodeTemplate(inputs: NodeTemplateInputs): TaskTemplate {
   const { extras = {} } = spec;
   const { HostConfig: host } = options;
   const variables = [
-    // A task is named after its host name.
-    ...options.Env.filter((each) => each !== `ROLLCALL_NODE=${prefix}`),
+    // These name a container, but a task gets its name from Swarm.
+    ...options.Env.filter((each) => each !== `ROLLCALL_NODE=${prefix}` && each !== `HOSTNAME=${prefix}.${cluster}`),
     ...Object.entries(env).map(([name, value]) => `${name}=${value}`),
   ];
   const hiding = Object.fromEntries(inputs.directories.map((path) => [path, 'mode=755']));
