@@ -1,6 +1,6 @@
 /** Finds the service that receives the site's requests. */
 import { CliError, DEFAULT_SERVICE, didYouMean } from '@rollcall/deploy';
-import { isDebugPort } from './known.ts';
+import { isDebugPort, WEB_PORT } from './known.ts';
 import { isDependency, isProxy, isWorker, whyInFront } from './service-kind.ts';
 import { calledPorts, knownPort, mainMapping, ownPort, restrictedAddress } from './service-port.ts';
 import type { Service } from './services.ts';
@@ -24,6 +24,7 @@ export function guessMain(apps: readonly Service[], isForServer: boolean): Servi
   const isPublished = (each: Service) => each.mappings.some(({ target }) => !isDebugPort(target, each));
   const isOpen = (each: Service) => isPublished(each) && restrictedAddress(each) === undefined;
   const hasWebPort = (each: Service) => /^(80|443)$/.test(mainMapping(each)?.published ?? '');
+  const looksLikeHttp = (each: Service) => WEB_PORT.test(mainMapping(each)?.target ?? '');
   const isInFront = (each: Service) => !isDependency(each, apps);
   const built = apps.filter((each) => each.build && !isProxy(each));
   // The project's own code uses it, so its port is more likely published for development.
@@ -44,6 +45,7 @@ export function guessMain(apps: readonly Service[], isForServer: boolean): Servi
     (each) =>
       each.name === DEFAULT_SERVICE && (isPublished(each) || !isDependency(each, apps.filter(isPublished))),
     (each) => (each.build || ownPort(each)) && knownPort(each, apps) && isInFront(each) && !isWorker(each),
+    (each) => looksLikeHttp(each) && !isBacking(each) && !isDependency(each, apps.filter(looksLikeHttp)),
     (each) => isPublished(each) && !isBacking(each) && !isDependency(each, apps.filter(isPublished)),
     (each) => each.isNode || (each.build && !isWorker(each)),
   ];

@@ -88,11 +88,11 @@ export function isScheduler(service: Service): boolean {
 export function isWorker(service: Service): boolean {
   const { name, commandLine, restart } = service;
   // A node's app restarts whenever it exits.
-  if (restart === 'no' || ONE_OFF.test(commandLine.split(/&&|;/).at(-1) ?? '')) return false;
+  if (ONE_OFF.test(commandLine.split(/&&|;/).at(-1) ?? '')) return false;
+  const trustedName = restart === 'no' ? '' : name;
   // Web servers have options such as --workers.
-  return (
-    /^(jobs|queue)$/.test(name) || WORKER.test(purpose(service).replace(/\s-\S+|uvicorn[._]worker\S+/g, ''))
-  );
+  const words = purpose({ ...service, name: trustedName }).replace(/\s-\S+|uvicorn[._]worker\S+/g, '');
+  return /^(jobs|queue)$/.test(trustedName) || WORKER.test(words);
 }
 
 function purpose({ name, commandLine, dockerfile, environment }: Service): string {

@@ -81,7 +81,8 @@ export function mainMapping(service: Service): PortMapping | undefined {
 
 export function mayBeHttp(mapping: PortMapping, service: Service): boolean {
   const isOther = [TLS_PORT, DATA_PORT, NOT_HTTP_PORT].some((each) => each.test(mapping.target));
-  return isTcp(mapping) && !isOther && !isDebugPort(mapping.target, service);
+  const hasUdpTwin = service.mappings.some((each) => each.target === mapping.target && !isTcp(each));
+  return !hasUdpTwin && !isOther && !isDebugPort(mapping.target, service);
 }
 
 export function isTcp({ protocol }: PortMapping): boolean {

@@ -233,6 +233,8 @@ it.each([
   ['build: ., ports: [3000:3000]', 'image: nginx, ports: [8000:80], depends_on: [other]', 80],
   ["build: a, ports: ['${BIND:-127.0.0.1:8000}:3000']", "build: b, ports: ['${MAP:-8001:81}']", 81],
   ['build: ., ports: [9000:9000]', 'image: nginx, ports: [8000:80]', 80],
+  ['image: a, ports: [514:514], depends_on: [site]', 'image: a, ports: [8000:8000]', 8000],
+  ['image: redis', 'image: n8nio/n8n, ports: [5678:5678]', 5678],
   ['image: search, ports: [7700:7700]', 'build: ., expose: [81]', 81],
   ['image: redis', 'build: ., ports: [53:53/udp, 127.0.0.1:9229:9229, "8000:${P:-81}"]', '${P:-81}'],
   ['image: redis', 'image: shop, ports: [8000-8001:81-82]', 81],
