@@ -54,8 +54,13 @@ export function complete(top: Draft, drafts: Drafts, additions: Additions): void
     for (const { path, name } of service.layers) {
       const draft = drafts.get(path);
       if (!draft || service === main) continue;
-      const users = services.filter(({ layers }) => layers.some((each) => each.path === path && each.name === name));
-      if (!isNode) closePorts(draft, name, variables, (port) => users.some((each) => staysPublic(port, each, front, services)));
+      const users = services.filter(({ layers }) =>
+        layers.some((each) => each.path === path && each.name === name),
+      );
+      if (!isNode)
+        closePorts(draft, name, variables, (port) =>
+          users.some((each) => staysPublic(port, each, front, services)),
+        );
       else if (wasLocal && name === service.name) closeTcpRoutes(draft, name);
     }
   }

@@ -24,7 +24,7 @@ export function guessMain(apps: readonly Service[], isForServer: boolean): Servi
   const isPublished = (each: Service) => each.mappings.some(({ target }) => !isDebugPort(target, each));
   const isOpen = (each: Service) => isPublished(each) && restrictedAddress(each) === undefined;
   const hasWebPort = (each: Service) => /^(80|443)$/.test(mainMapping(each)?.published ?? '');
-  const looksLikeHttp = (each: Service) => WEB_PORT.test(mainMapping(each)?.target ?? '');
+  const looksLikeHttp = (each: Service) => isOpen(each) && WEB_PORT.test(mainMapping(each)?.target ?? '');
   const isInFront = (each: Service) => !isDependency(each, apps);
   const built = apps.filter((each) => each.build && !isProxy(each));
   // The project's own code uses it, so its port is more likely published for development.
