@@ -1,113 +1,118 @@
-import { checkedPlan, execute, type Spec } from '@rollcall/deploy';
-import { recordedProgress } from '@rollcall/deploy/testing';
-import { AMPLE_TIME, request, Stage, until } from '@rollcall/testkit';
-import { afterAll, beforeAll, expect, it } from 'vitest';
-import { withServiceNames } from '../../app-file/src/service-names.ts';
-import { ClusterUnderTest } from './cluster-under-test.ts';
-import { openContext, runBeforeDeploy } from './executor.ts';
+import { writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { AMPLE_TIME, dockerTool, request, Stage, until } from '@rollcall/testkit';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { appImage, ClusterUnderTest } from './cluster-under-test.ts';
 
-/** Calls the URL in its argument until /tmp/stop exists and once more, and prints each distinct outcome. */
-const CALLER = `
-  const seen = new Set();
-  let isLast;
-  do {
-    isLast = fs.existsSync('/tmp/stop');
-    const outcome = await fetch(process.argv[1]).then(
-      async (response) => (response.ok ? (await response.json()).host : response.status),
-      (error) => error.cause?.code,
-    );
-    seen.add(outcome);
-    fs.writeFileSync('/tmp/calling', '');
-    await timers.promises.setTimeout(50);
-  } while (!isLast);
-  console.log([...seen].sort().join());`;
-
+// The tests build on each other. The plain service `caller` resolves `api` once, when it starts, as nginx does.
 let stage: Stage;
 let cluster: ClusterUnderTest;
-const progress = recordedProgress();
+let image: string;
+let file: string;
 
-const service = (name: string, more: Partial<Spec> = {}): Spec => ({
-  image: 'rollcall/webapp',
-  service: name,
-  env: { ...AMPLE_TIME, ROLLCALL_PORT: '3000' },
-  ...more,
+const plain = (script: string) => ({
+  image,
+  entrypoint: 'node',
+  command: [script],
+  init: true,
+  healthcheck: { disable: true },
 });
-const web = service('web', { routes: ['/'] });
-const api = service('api');
+const nodes = (VERSION: string, expose = [25]) => ({
+  image,
+  environment: { ...AMPLE_TIME, ROLLCALL_COMMAND: 'node api.mjs', VERSION },
+  ports: ['8001:5000'],
+  expose,
+  'x-rollcall': { port: 3000, check: 'tcp' },
+});
 
-async function deploy(services: readonly Spec[], balancerEnv: Spec['env'] = {}): Promise<void> {
-  const published = { bind: '127.0.0.1', http: Number(cluster.http), stats: Number(cluster.stats) };
-  const balancer = { image: 'rollcall/haproxy', env: balancerEnv, published };
-  const specs = withServiceNames({ services, plain: [], balancers: [balancer] });
-  const withId = async (spec: Spec) => ({
-    spec,
-    imageId: (await stage.docker.getImage(spec.image).inspect()).Id,
-  });
-  const balancers = await Promise.all(specs.balancers.map(withId));
-  const nodes = await Promise.all(specs.services.map(withId));
-  const context = await openContext(cluster.name, progress);
-  const plan = await checkedPlan(
-    {
-      balancers: balancers.map((each) => ({ ...each, node: 'ha', role: 'balancer' })),
-      workloads: nodes.map((each) => {
-        const name = each.spec.service ?? '';
-        return { ...each, service: name, prefix: name, count: 1, role: 'backend', dependsOn: [] };
-      }),
-      awaitsAll: true,
-    },
-    context,
-  );
-  await execute(plan, context);
+async function deploy(api: object): Promise<string> {
+  const services = {
+    api,
+    caller: { ...plain('caller.mjs'), depends_on: ['api'], ports: [`127.0.0.1:${cluster.tcp}:3000`] },
+    idle: { image, scale: 0, 'x-rollcall': { port: 'none' } },
+  };
+  const { name, http, stats } = cluster;
+  await writeFile(file, JSON.stringify({ name, 'x-rollcall': { http, stats }, services }));
+  return await cluster.succeed('deploy', '--file', file, '--yes');
 }
 
-async function inWeb(...command: string[]): Promise<string> {
-  const { engine, containers } = await openContext(cluster.name, progress);
-  const node = containers.find((each) => each.service === 'web');
-  return (await engine.exec(node?.id ?? '', command))?.stdout.trim() ?? '';
-}
+const ask = async (path: string) => (await request(`http://127.0.0.1:${cluster.tcp}/${path}`)).text();
+const untilCallerListens = () => until('the caller', () => ask('started'));
 
-const callFromWeb = (url: string) => inWeb('node', '--input-type=module', '-e', CALLER, url);
+/** The distinct outcomes of calls over HTTP and over plain TCP, from before an action until after it. */
+async function outcomesOf(act: () => Promise<unknown>): Promise<string[]> {
+  await ask('begin');
+  await act();
+  return JSON.parse(await ask('end'));
+}
 
 beforeAll(async () => {
   stage = await Stage.open('service-names');
   cluster = await ClusterUnderTest.open(stage);
-  await deploy([web]);
+  file = join(await stage.directory(), 'compose.yaml');
+  image = await appImage(stage, 'names');
+  vi.stubEnv('DOCKER_CONFIG', dirname(dirname(await dockerTool('docker-compose'))));
+  await deploy(nodes('1'));
+  await untilCallerListens();
 });
 afterAll(async () => {
+  vi.unstubAllEnvs();
   await cluster?.close();
   await stage?.close();
 });
 
-it('adds a service without replacing the balancer, and keeps it private', async () => {
-  const { ha } = await cluster.containers();
-  await deploy([web, api]);
-  expect((await cluster.containers())['ha']).toBe(ha);
+it('serves each declared port, with any Host header and any protocol', async () => {
+  expect(await Promise.all(['http/80', 'http/3000', 'http/5000', 'http/9464', 'tcp/25'].map(ask))).toEqual([
+    '1 at 3000 for example.com',
+    '1 at 3000 for example.com',
+    '1 at 5000 for example.com',
+    '1 at 9464 for example.com',
+    '220 1',
+  ]);
+});
+
+it('keeps a service without a route private', async () => {
   for (const host of ['api', 'api:3000']) {
     const response = await request(`http://127.0.0.1:${cluster.http}/`, { headers: { host } });
-    expect(response.text()).toContain('"web2"');
+    expect(response.status).toBeGreaterThanOrEqual(400);
   }
   expect(await cluster.succeed('ps')).toMatch(/api +@internal/);
   expect(await cluster.succeed('why', 'http://api:3000')).toContain('api (route @internal)');
 });
 
-it('loses no call while the callee is deployed', async () => {
-  const outcomes = callFromWeb('http://api:3000/');
-  // A failure is reported below, unless the test has failed by then.
-  outcomes.catch(() => undefined);
-  await until('the first call', () => inWeb('ls', '/tmp/calling'), { accept: (path) => path !== '' });
-  await deploy([web, { ...api, env: { ...api.env, VERSION: '2' } }]);
-  await inWeb('touch', '/tmp/stop');
-  expect(await outcomes).toBe('api1,api2');
+it('loses no call during a deploy that adds a port', async () => {
+  const { ha } = await cluster.containers();
+  expect(await outcomesOf(() => deploy(nodes('2', [25, 7000])))).toEqual([
+    '1 at 3000 for example.com',
+    '2 at 3000 for example.com',
+    '220 1',
+    '220 2',
+  ]);
+  expect(await ask('http/7000')).toBe('2 at 7000 for example.com');
+  expect((await cluster.containers())['ha']).toBe(ha);
 });
 
-it('follows a replaced balancer, from nodes and from one-off containers', async () => {
-  await deploy([web, { ...api, env: { ...api.env, VERSION: '2' } }], { ROLLCALL_STICKY: 'off' });
-  expect(await callFromWeb('http://api/')).toBe('api2');
-  const command = [
-    'node',
-    '-e',
-    "fetch('http://api:3000').then((r) => r.json()).then((r) => console.log('from', r.host))",
-  ];
-  await runBeforeDeploy(command, await openContext(cluster.name, progress));
-  expect(progress.lines.join('')).toContain('from api2');
+it('loses no call while the balancer is replaced', async () => {
+  expect(await outcomesOf(() => cluster.succeed('restart', 'ha'))).toEqual([
+    '2 at 3000 for example.com',
+    '220 2',
+  ]);
+});
+
+it('follows a service that becomes a plain container, and its rollback to nodes', async () => {
+  expect(await deploy({ ...plain('api.mjs'), environment: { VERSION: 'plain' } })).toMatch(/restart +caller/);
+  await until('the plain container', () => ask('tcp/25'), { accept: (text) => text === '220 plain' });
+  await cluster.succeed('rollback');
+  await untilCallerListens();
+  expect(await ask('tcp/25')).toBe('220 2');
+});
+
+it('reports a stopped holder, and leaves nothing behind', async () => {
+  await stage.docker.getContainer(`rollcall.name.${cluster.name}.api`).stop();
+  expect(await cluster.succeed('ps')).toMatch(/api.*its name holder is not running/);
+  await cluster.succeed('down');
+  expect(await cluster.leftovers()).toEqual([]);
+  await expect(stage.docker.getVolume(`rollcall.ports.${cluster.name}`).inspect()).rejects.toThrow(
+    'no such volume',
+  );
 });

@@ -4,6 +4,7 @@ import type { Cluster } from '../cluster/cluster.ts';
 import type { DesiredContainer } from '../model/container.ts';
 import { nameHolders, supportsNameHolders, tooOldForNames } from '../model/name-holders.ts';
 import { newestBalancer } from '../model/nodes.ts';
+import { ownName } from '../model/own-images.ts';
 import { servesNames, withoutLinks } from '../model/service-names.ts';
 import type { DesiredApp } from './desired.ts';
 
@@ -29,7 +30,7 @@ async function isSupported(
   { engine, all }: Cluster,
 ): Promise<boolean> {
   const isRunning = all.some((each) => each.imageId === imageId && supportsNameHolders(each.labels));
-  if (isRunning) return true;
+  if (imageId ? isRunning : ownName(spec.image) !== undefined) return true;
   const image = await engine.finishedImage(imageId || spec.image);
   // An image that is still to be pulled is checked when the first holder starts.
   return image ? supportsNameHolders(image.config.Labels) : !imageId;

@@ -1,0 +1,3 @@
+FROM rollcall/webapp
+COPY api.mjs caller.mjs /app/
+EXPOSE 9464
