@@ -1,13 +1,14 @@
 /** How the images of an app file reach a server. The images are tiny, and no container runs. */
+import assert from 'node:assert';
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
-import { prepareImages } from '@rollcall/app-file';
-import { CliError, type Engine } from '@rollcall/deploy';
+import { Project, prepareImages } from '@rollcall/app-file';
+import { type BuildRecord, CliError, type Engine } from '@rollcall/deploy';
 import { recordedProgress } from '@rollcall/deploy/testing';
-import { Compose, connect, connectTo } from '@rollcall/drivers';
+import { connect, connectTo } from '@rollcall/drivers';
 import { dockerTool, RemoteServer, Stage } from '@rollcall/testkit';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { ImageSession, ImageSource } from '../../../packages/app-file/src/images/images.ts';
@@ -47,10 +48,14 @@ async function app(files: Record<string, string | Buffer>, lastStep = ''): Promi
   return { build: { context: directory } };
 }
 
-async function prepare(services: Record<string, Service>, overrides: Partial<ImageSession> = {}) {
+async function prepare(
+  services: Record<string, Service>,
+  overrides: Partial<ImageSession> = {},
+  recorded: readonly BuildRecord[] = [],
+) {
   const file = join(directory, 'compose.yaml');
   const definitions = Object.entries(services).map(([name, { image, build }]) => [name, { image, build }]);
-  await writeFile(file, JSON.stringify({ services: Object.fromEntries(definitions) }));
+  await writeFile(file, JSON.stringify({ 'x-rollcall': {}, services: Object.fromEntries(definitions) }));
   const progress = recordedProgress();
   const session = {
     progress,
@@ -60,8 +65,10 @@ async function prepare(services: Record<string, Service>, overrides: Partial<Ima
   };
   const defaults = { image: undefined, build: undefined, platform: undefined, pull: 'missing' } as const;
   const sources = Object.entries(services).map(([service, given]) => ({ ...defaults, service, ...given }));
-  const compose = await Compose.find([file], session.signal);
-  const images = await prepareImages(sources, { name: stage.id, compose, engine }, session);
+  const project = await Project.find({ file: [file] }, session);
+  assert(project);
+  const site = { name: stage.id, project, engine, containers: new Map(), recorded, rebuilds: false };
+  const images = await prepareImages(sources, site, session);
   const output = () => progress.lines.filter((line) => !line.startsWith('waiting')).join('\n');
   return { ...images, name: images.byService.get('web')?.name ?? '', output };
 }
@@ -114,6 +121,35 @@ describe('a built image', () => {
     expect(await server.shell('docker images')).not.toMatch(/partial|<none>/);
   });
 
+  it('is built again after its local base has changed, and whenever that base reads the context', async () => {
+    const base = (step: string) => stage.image('base', `FROM scratch\n${step}\n`);
+    const web = await app({ code: 'one' });
+    await writeFile(
+      join(directory, 'Dockerfile'),
+      `FROM ${await base('WORKDIR /one')}\nCOPY ["code", "/"]\n`,
+    );
+    const { builds, name } = await deliver({ web });
+    const beforeBuild = vi.fn(async () => {});
+    expect((await prepare({ web }, { beforeBuild }, builds)).name).toBe(name);
+    expect(beforeBuild).not.toHaveBeenCalled();
+
+    await base('WORKDIR /two\nONBUILD COPY compose.yaml /');
+    const changed = await prepare({ web }, {}, builds);
+    expect(changed.name).not.toBe(name);
+    expect(changed.builds.map(({ inputs }) => inputs)).toEqual([undefined]);
+  });
+
+  it("gets another service's image as its base, although that service is unchanged", async () => {
+    const image = `${stage.id}-parent`;
+    stage.ownImage(image);
+    const from = (text: string) => ({ build: { context: directory, dockerfile_inline: `FROM ${text}` } });
+    const parent = from('scratch\nWORKDIR /parent');
+    const { builds } = await deliver({ web: from(`${image}\nWORKDIR /one`), parent });
+    await local.removeImage(image);
+    const { transfers } = await prepare({ web: from(`${image}\nWORKDIR /two`), parent }, {}, builds);
+    expect(transfers).toEqual([`send ${stage.id}-web`]);
+  });
+
   it('fails with the output of the build', async () => {
     await expect(prepare({ web: await app({}, 'COPY absent /') })).rejects.toMatchObject({
       code: 'BUILD_FAILED',
@@ -133,6 +169,13 @@ describe('a server of another architecture', () => {
   it('gets an image that is built for it', async () => {
     vi.spyOn(engine, 'architecture').mockResolvedValue(FOREIGN);
     const { name } = await deliver({ web: await app({ code: 'foreign' }) });
+    expect(await engine.imageContent(name)).toMatchObject({ architecture: FOREIGN });
+  });
+
+  it('gets only its own of several platforms', async () => {
+    vi.spyOn(engine, 'architecture').mockResolvedValue(FOREIGN);
+    const build = { ...(await app({ code: 'both' })).build, platforms: ['linux/amd64', 'linux/arm64/v8'] };
+    const { name } = await deliver({ web: { build } });
     expect(await engine.imageContent(name)).toMatchObject({ architecture: FOREIGN });
   });
 

@@ -48,6 +48,7 @@ export interface BuiltImage extends LocalImage {
   /** The engine that has the image. */
   readonly builder: Engine;
   readonly steps: BuildOutput['steps'];
+  readonly cache: BuildRecord['cache'];
   /** Removes the build that this one supersedes. */
   cleanUp(): Promise<void>;
 }
@@ -145,8 +146,8 @@ async function runBuild(
     sharesCache && !rebuilds
       ? recorded.find((each) => each.service === service && !each.isOnServer)
       : undefined;
-  await withLayerCache({ image, deployed: last?.image, builder, engine }, host, async (cache) => {
-    const text = overrideText(service, singlePlatform, cache);
+  const cache = await withLayerCache({ image, last, builder, engine }, host, async (source) => {
+    const text = overrideText(service, singlePlatform, source);
     const override = text ? { text, files: project.files.map(({ path }) => path) } : undefined;
     const timer = setInterval(() => progress.waiting(`the build of ${service}`), QUIET_MS);
     try {
@@ -180,7 +181,7 @@ async function runBuild(
   const cleanUp = async () => {
     if (previous !== undefined && previous !== built.id) await removeIfDangling(builder, previous);
   };
-  return { ...built, content, builder, steps: output.steps, cleanUp };
+  return { ...built, content, builder, steps: output.steps, cache, cleanUp };
 }
 
 /** A Compose file with the settings that `docker compose build` has no options for; undefined without any. */

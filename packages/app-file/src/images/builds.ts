@@ -75,6 +75,7 @@ export class Builds {
       ...(isKnown && { inputs: inputs.digest }),
       bases,
       isOnServer,
+      ...(built.cache && { cache: built.cache }),
     });
     return pending;
   }

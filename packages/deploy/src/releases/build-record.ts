@@ -11,6 +11,8 @@ const buildRecord = v.object({
   bases: v.array(v.object({ image: v.string(), architecture: v.string(), digest: v.string() })),
   /** Whether the cluster's engine was the builder. */
   isOnServer: v.boolean(),
+  /** What the next build needs, apart from the image, to use that as its cache. */
+  cache: v.exactOptional(v.string()),
 });
 
 export type BuildRecord = v.InferOutput<typeof buildRecord>;
