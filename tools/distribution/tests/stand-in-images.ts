@@ -80,7 +80,7 @@ EXPOSE 9000
 STOPSIGNAL SIGQUIT
 CMD ["php-fpm", "--nodaemonize"]`,
   mariadb: `${WEB_PROGRAMS}
-${withFile('/etc/mysql/conf.d/docker.cnf', '[mariadbd]\nuser = mysql\ndatadir = /var/lib/mysql\nskip-name-resolve\nskip-ssl\ninnodb-log-file-size = 4M')}
+${withFile('/etc/mysql/conf.d/docker.cnf', '[client]\nskip-ssl\n[mariadbd]\nuser = mysql\ndatadir = /var/lib/mysql\nskip-name-resolve\nskip-ssl\ninnodb-log-file-size = 4M')}
 ${withFile('/entrypoint.sh', MARIADB_ENTRYPOINT)} \\
   && useradd mysql && install -d -o mysql /var/lib/mysql /run/mysqld /etc/mysql/mariadb.conf.d
 VOLUME /var/lib/mysql
