@@ -15,7 +15,8 @@ function lines(workloads: Workload[], observed: Partial<Observed> = {}): string[
   return changes.flatMap((each) => (each.kind === 'other' ? `${each.action} ${each.subject}` : []));
 }
 
-const existing = (labels: Record<string, string>) => ['rollcall', 'back'].map((name) => ({ id: name, name, labels: name === 'back' ? labels : {} }));
+const existing = (labels: Record<string, string>) =>
+  ['rollcall', 'back'].map((name) => ({ id: name, name, labels: name === 'back' ? labels : {} }));
 const own = existing({ 'rollcall.cluster': 'rollcall', 'rollcall.network': '{}' });
 const web = workload('web', 'back');
 const internal = workload('web', 'back', { isInternal: true });
@@ -40,11 +41,24 @@ it('a network that others use is joined if it fits, and is never replaced', () =
 });
 
 it('a container that an interrupted deploy has disconnected is connected again', () => {
-  expect(lines([web], { networks: own, containers: [foundContainer('s1', { spec: web.spec })] })).toEqual(['connect s1 to back']);
+  expect(lines([web], { networks: own, containers: [foundContainer('s1', { spec: web.spec })] })).toEqual([
+    'connect s1 to back',
+  ]);
 });
 
 it('a network is removed when nothing needs it', () => {
   expect(lines([], { networks: own })).toEqual(['remove the network back']);
   expect(lines([], { networks: own, all: [stranger] })).toEqual([]);
   expect(lines([], { networks: own, containers: [foundContainer('s1', { spec: web.spec })] })).toEqual([]);
+});
+
+it('a service does not join a network in which Compose still runs it', () => {
+  const labels = {
+    'com.docker.compose.project': 'rollcall',
+    'com.docker.compose.service': 'web',
+    'com.docker.compose.oneoff': 'False',
+    'com.docker.compose.config-hash': '1',
+  };
+  const all = [engineContainer('web-1', { networks: ['back'], labels })];
+  expect(() => lines([web], { networks: own, all })).toThrow('has the name web in the network back');
 });
