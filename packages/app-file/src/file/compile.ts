@@ -5,7 +5,7 @@ import { CLUSTER_NAME_SYNTAX, isClusterName, withTag } from '@rollcall/deploy';
 import { multiHostRules } from '@rollcall/drivers';
 import type { ImageSource } from '../images/images.ts';
 import type { App, AppService } from './app.ts';
-import { hasStaticAddress, compileService } from './compile-service.ts';
+import { compileService, hasStaticAddress } from './compile-service.ts';
 import {
   type ClusterExtension,
   clusterExtension,

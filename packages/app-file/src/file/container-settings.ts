@@ -139,7 +139,9 @@ export function plainSettings(keys: PlainKeys, isJob: boolean): ExtraSettings {
     })),
     restartPolicy: isJob ? 'no' : restartPolicy(keys),
     init: keys.init,
-    exposedPorts: keys.expose?.filter((port) => !port.includes('-')).map((port) => (port.includes('/') ? port : `${port}/tcp`)),
+    exposedPorts: keys.expose
+      ?.filter((port) => !port.includes('-'))
+      .map((port) => (port.includes('/') ? port : `${port}/tcp`)),
     postStart: hookSettings(keys.post_start),
     preStop: hookSettings(keys.pre_stop),
     replicated: (keys.deploy?.replicas ?? keys.scale ?? 1) > 1,

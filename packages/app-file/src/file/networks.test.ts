@@ -11,7 +11,9 @@ function compile(web: object, db: object, networks: object = {}) {
   const services = { web: { image: 'a', 'x-rollcall': {}, ...web }, db: { image: 'b', ...db } };
   const { app, problems } = compileApp({ name: 'shop', services, networks });
   const joined = app?.services.map(({ role, spec }) =>
-    containerEndpoints({ role, node: 'n', spec: { ...spec, image: '' } }, 'shop').map(({ network }) => network).join(' '),
+    containerEndpoints({ role, node: 'n', spec: { ...spec, image: '' } }, 'shop')
+      .map(({ network }) => network)
+      .join(' '),
   );
   return { joined, db: app?.services[1], problems: problems.map(({ reason }) => reason).join() };
 }
@@ -30,21 +32,36 @@ it.each<[object, object, object, string[]]>([
 });
 
 it('a file without custom networks keeps the specs of earlier versions', () => {
-  const networks = { default: { name: 'shop_default', driver: 'bridge' }, edge: { name: 'edge', external: true } };
-  const { db } = compile(on('edge'), { networks: { edge: { aliases: ['pg'] } }, links: ['web'], tty: false }, networks);
+  const networks = {
+    default: { name: 'shop_default', driver: 'bridge' },
+    edge: { name: 'edge', external: true },
+  };
+  const { db } = compile(
+    on('edge'),
+    { networks: { edge: { aliases: ['pg'] } }, links: ['web'], tty: false },
+    networks,
+  );
   expect([db?.spec.networks, db?.spec.extras]).toEqual([['edge'], { aliases: ['pg'] }]);
 });
 
 it('a container cannot share the network of nodes, but can share their named volumes', () => {
-  expect(compile({ container_name: 'w' }, { network_mode: 'container:w' }).problems).toContain('cannot refer to web');
-  const { db } = compile({ volumes: [{ type: 'volume', source: 'files', target: '/f' }] }, { volumes_from: ['web:ro'] });
+  expect(compile({ container_name: 'w' }, { network_mode: 'container:w' }).problems).toContain(
+    'cannot refer to web',
+  );
+  const { db } = compile(
+    { volumes: [{ type: 'volume', source: 'files', target: '/f' }] },
+    { volumes_from: ['web:ro'] },
+  );
   expect(db?.spec.volumes).toEqual({ '/f': 'files:/f:ro' });
 });
 
 it('GPUs and named devices become requests', () => {
   const { db } = compile({}, { gpus: [{ count: -1 }], devices: ['nvidia.com/gpu=0'] });
   expect(db?.spec.extras?.hostConfig).toEqual({
-    DeviceRequests: [{ Driver: 'cdi', Count: 0, DeviceIDs: ['nvidia.com/gpu=0'] }, { Count: -1, Capabilities: [['gpu']] }],
+    DeviceRequests: [
+      { Driver: 'cdi', Count: 0, DeviceIDs: ['nvidia.com/gpu=0'] },
+      { Count: -1, Capabilities: [['gpu']] },
+    ],
   });
 });
 

@@ -18,7 +18,10 @@ export function resolveReferences(
   const use = (service: string) => {
     const others = mappingAt(keys['depends_on']);
     // It follows that container anyway, and would otherwise restart twice.
-    keys['depends_on'] = { ...others, [service]: { condition: 'service_started', ...mappingAt(others[service]), restart: false } };
+    keys['depends_on'] = {
+      ...others,
+      [service]: { condition: 'service_started', ...mappingAt(others[service]), restart: false },
+    };
     return `service:${service}`;
   };
   for (const key of NAMESPACES) {

@@ -17,7 +17,10 @@ export async function runPostStart({ id, node, spec }: Hooked, context: DeployCo
 }
 
 /** A failure is only reported, because the container could otherwise never be replaced. */
-export async function runPreStop({ id, node, spec, state }: FoundContainer, context: DeployContext): Promise<void> {
+export async function runPreStop(
+  { id, node, spec, state }: FoundContainer,
+  context: DeployContext,
+): Promise<void> {
   const failure = state === 'running' && (await firstFailure(id, spec?.extras?.preStop, context));
   if (failure) context.progress.warn(`pre_stop of ${node} ${failure}.`);
 }

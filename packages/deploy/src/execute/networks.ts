@@ -47,7 +47,10 @@ export async function createNetwork({ name, engine }: Cluster): Promise<void> {
 }
 
 /** A network that stays behind does no harm, and the next deploy tries again. */
-export async function removeUnusedNetwork({ id, name }: EngineNetwork, { engine, progress }: DeployContext): Promise<void> {
+export async function removeUnusedNetwork(
+  { id, name }: EngineNetwork,
+  { engine, progress }: DeployContext,
+): Promise<void> {
   try {
     // The engine would remove the network of a stopped container, which could then not start.
     const members = (await engine.containers()).filter(({ networks }) => networks.includes(name));

@@ -1,6 +1,5 @@
 /** The operations that bring containers up. */
 
-import { runPostStart } from './container-hooks.ts';
 import { all } from '../model/async.ts';
 import type { DesiredContainer } from '../model/container.ts';
 import { CliError, type CliErrorCode } from '../model/errors.ts';
@@ -11,6 +10,7 @@ import type { OperationOf, Starting } from '../plan/steps.ts';
 import { untilPlainReady } from '../readiness/plain.ts';
 import { untilReady } from '../readiness/wait.ts';
 import { nestedVolumeWarnings } from '../volumes/nested.ts';
+import { runPostStart } from './container-hooks.ts';
 import { create, refreshed, requireExisting, start } from './containers.ts';
 import { openPorts } from './holders.ts';
 import type { StepContext } from './step-context.ts';

@@ -98,12 +98,14 @@ export function extraDifferences(before: ExtraSettings = {}, after: ExtraSetting
   const fields = Object.keys({ ...before.hostConfig, ...after.hostConfig }).filter(
     (field) => !isDeepStrictEqual(before.hostConfig?.[field], after.hostConfig?.[field]),
   );
-  return names
-    // Earlier versions did not store them, and an upgrade must not recreate a database.
-    .filter((name) => name !== 'exposedPorts' || before.exposedPorts)
-    .filter((name) => !isDeepStrictEqual(before[name], after[name]))
-    .flatMap((name) => (name === 'hostConfig' ? fields : name))
-    .map((name) => name.replace(/(?<=[a-z])(?=[A-Z])/g, ' ').toLowerCase());
+  return (
+    names
+      // Earlier versions did not store them, and an upgrade must not recreate a database.
+      .filter((name) => name !== 'exposedPorts' || before.exposedPorts)
+      .filter((name) => !isDeepStrictEqual(before[name], after[name]))
+      .flatMap((name) => (name === 'hostConfig' ? fields : name))
+      .map((name) => name.replace(/(?<=[a-z])(?=[A-Z])/g, ' ').toLowerCase())
+  );
 }
 
 /** The policy with which a container starts, as for `docker run --restart`. */

@@ -104,7 +104,10 @@ export function instanceLabels({
   finishing,
   peers,
   isPlaceholder,
-}: Pick<DesiredContainer, 'peers' | 'node' | 'slot' | 'finishing' | 'isPlaceholder'>): Record<string, string> {
+}: Pick<DesiredContainer, 'peers' | 'node' | 'slot' | 'finishing' | 'isPlaceholder'>): Record<
+  string,
+  string
+> {
   return {
     [NODE_LABEL]: node,
     ...(slot !== undefined && { [SLOT_LABEL]: slot }),

@@ -3,8 +3,8 @@ import { isDeepStrictEqual } from 'node:util';
 import type { EngineNetwork } from '../engine/engine.ts';
 import { removeUnusedNetwork } from '../execute/networks.ts';
 import { parseComposeOrigin } from '../model/compose-origin.ts';
-import { containerEndpoints, serviceEndpoints } from '../model/endpoints.ts';
 import type { Spec } from '../model/container.ts';
+import { containerEndpoints, serviceEndpoints } from '../model/endpoints.ts';
 import { CliError } from '../model/errors.ts';
 import { CLUSTER_LABEL, isLeaving } from '../model/labels.ts';
 import { abbreviate } from '../model/message.ts';
@@ -37,14 +37,22 @@ export function planNetworks(inputs: Inputs): NetworkPlan {
     const found = observed.networks.find((each) => each.name === name);
     if (found && fits(found, definition, inputs)) return reconnection(name, definition, false, inputs);
     if (found) replaced.push(name);
-    const labels = { ...definition.labels, [CLUSTER_LABEL]: observed.cluster, [DEFINITION_LABEL]: definitionText(definition) };
+    const labels = {
+      ...definition.labels,
+      [CLUSTER_LABEL]: observed.cluster,
+      [DEFINITION_LABEL]: definitionText(definition),
+    };
     const creation: Step = {
       changes: [otherChange('create', `the ${definition.isInternal ? 'internal ' : ''}network ${name}`)],
       operations: [call('create network', ({ engine }) => engine.createNetwork(name, labels, definition))],
     };
     const isEarly = !found && definition.pools !== undefined;
     if (isEarly) subnets.push(creation);
-    return [...(found ? [vacating(found, inputs)] : []), ...(isEarly ? [] : [creation]), ...reconnection(name, definition, true, inputs)];
+    return [
+      ...(found ? [vacating(found, inputs)] : []),
+      ...(isEarly ? [] : [creation]),
+      ...reconnection(name, definition, true, inputs),
+    ];
   });
   return { subnets, first, last: desired.whole ? unusedNetworks(inputs).map(networkRemoval) : [], replaced };
 }
@@ -91,10 +99,15 @@ function rejectNamesakes(network: string, inputs: Inputs): void {
   const workloads = inputs.desired.whole === 'deploy' ? inputs.desired.workloads : [];
   for (const { name, state, labels } of membersOf(network, inputs)) {
     const origin = state === 'running' && !(CLUSTER_LABEL in labels) ? parseComposeOrigin(labels) : undefined;
-    if (origin?.project !== cluster || !workloads?.some(({ service }) => service === origin.service)) continue;
-    throw new CliError('NETWORK_IN_USE', `the container ${name} has the name ${origin.service} in the network ${network}`, {
-      advice: `Run \`docker compose -p ${cluster} down\` on that engine, which keeps the volumes. Then deploy again.`,
-    });
+    if (origin?.project !== cluster || !workloads?.some(({ service }) => service === origin.service))
+      continue;
+    throw new CliError(
+      'NETWORK_IN_USE',
+      `the container ${name} has the name ${origin.service} in the network ${network}`,
+      {
+        advice: `Run \`docker compose -p ${cluster} down\` on that engine, which keeps the volumes. Then deploy again.`,
+      },
+    );
   }
 }
 
@@ -108,7 +121,10 @@ function vacating(network: EngineNetwork, inputs: Inputs): Step {
     // A scheduler cannot disconnect what it runs.
     ...containers.filter(({ spec }) => inputs.scheduler && spec && definedNetworks([{ spec }]).has(name)),
   ].map((each) => each.name);
-  if (users.length > 0 || !(DEFINITION_LABEL in labels ? labels[CLUSTER_LABEL] === cluster : isLeftByCompose(network, cluster))) {
+  if (
+    users.length > 0 ||
+    !(DEFINITION_LABEL in labels ? labels[CLUSTER_LABEL] === cluster : isLeftByCompose(network, cluster))
+  ) {
     const why = users.length > 0 ? `is in use by ${abbreviate(users)}` : 'does not belong to this app';
     throw new CliError('NETWORK_IN_USE', `the network ${name} differs from its definition, and ${why}`, {
       advice: 'Give the network another name in the Compose file, or use it as it is with `external: true`.',
@@ -127,10 +143,19 @@ function vacating(network: EngineNetwork, inputs: Inputs): Step {
 }
 
 /** Returns the existing containers to a network that this plan or an interrupted one has replaced. */
-function reconnection(name: string, definition: NetworkDefinition, isNew: boolean, { observed, scheduler }: Inputs): Step[] {
-  const containers = scheduler ? [] : [...observed.containers, ...observed.leaving.filter(({ state }) => state === 'running')];
+function reconnection(
+  name: string,
+  definition: NetworkDefinition,
+  isNew: boolean,
+  { observed, scheduler }: Inputs,
+): Step[] {
+  const containers = scheduler
+    ? []
+    : [...observed.containers, ...observed.leaving.filter(({ state }) => state === 'running')];
   const missing = containers.flatMap(({ id, node, role, spec, networks }) => {
-    const endpoint = spec && containerEndpoints({ node, role, spec }, observed.cluster).find(({ network }) => network === name);
+    const endpoint =
+      spec &&
+      containerEndpoints({ node, role, spec }, observed.cluster).find(({ network }) => network === name);
     if (!endpoint || (!isNew && networks.includes(name))) return [];
     const { ipv4, ipv6, ...dynamic } = endpoint;
     const keepsSubnet = isDeepStrictEqual(definedNetworks([{ spec }]).get(name)?.pools, definition.pools);
@@ -140,7 +165,9 @@ function reconnection(name: string, definition: NetworkDefinition, isNew: boolea
   return [
     {
       changes: [otherChange('connect', `${abbreviate(missing.map(({ node }) => node))} to ${name}`)],
-      operations: missing.map(({ id, endpoint }) => call('connect', ({ engine }) => engine.connect(name, id, endpoint))),
+      operations: missing.map(({ id, endpoint }) =>
+        call('connect', ({ engine }) => engine.connect(name, id, endpoint)),
+      ),
     },
   ];
 }
@@ -148,7 +175,9 @@ function reconnection(name: string, definition: NetworkDefinition, isNew: boolea
 function unusedNetworks(inputs: Inputs): EngineNetwork[] {
   const { workloads = [], obsolete = [] } = inputs.desired;
   const { cluster, networks, containers } = inputs.observed;
-  const kept = containers.filter(({ service }) => ![...workloads, ...obsolete].some((each) => each.service === service));
+  const kept = containers.filter(
+    ({ service }) => ![...workloads, ...obsolete].some((each) => each.service === service),
+  );
   const used = [...workloads, ...kept].flatMap(({ spec }) => (spec ? serviceEndpoints(spec, cluster) : []));
   return networks.filter(
     ({ name, labels }) =>
@@ -160,14 +189,26 @@ function unusedNetworks(inputs: Inputs): EngineNetwork[] {
 }
 
 /** States where the cluster's network gives the changing nodes more access than their own networks. */
-export function sharingNotes(changing: readonly Workload[], { desired, observed: { cluster } }: Inputs): Change[] {
+export function sharingNotes(
+  changing: readonly Workload[],
+  { desired, observed: { cluster } }: Inputs,
+): Change[] {
   const nodes = (desired.workloads ?? []).filter(({ role }) => role === 'backend');
   const networksOf = ({ spec }: Workload) => serviceEndpoints(spec, cluster).map(({ network }) => network);
-  const apart = nodes.filter((one) => nodes.some((other) => !networksOf(one).some((name) => networksOf(other).includes(name))));
-  const internal = nodes.filter(({ spec }) => spec.extras?.networks?.every(({ definition }) => definition?.isInternal));
+  const apart = nodes.filter((one) =>
+    nodes.some((other) => !networksOf(one).some((name) => networksOf(other).includes(name))),
+  );
+  const internal = nodes.filter(({ spec }) =>
+    spec.extras?.networks?.every(({ definition }) => definition?.isInternal),
+  );
   const note = (services: readonly Workload[], access: string) =>
     services.some((each) => changing.includes(each))
-      ? [otherChange('share', `the balancers' network with ${abbreviate(services.map(({ service }) => service))}, whose nodes can then reach ${access}`)]
+      ? [
+          otherChange(
+            'share',
+            `the balancers' network with ${abbreviate(services.map(({ service }) => service))}, whose nodes can then reach ${access}`,
+          ),
+        ]
       : [];
   return [...note(apart, 'each other'), ...note(internal, 'the internet')];
 }

@@ -1,19 +1,25 @@
 /** Plain containers run their image as it is. There is never more than one running in a slot. */
 
-import { groupBySlot } from '../model/nodes.ts';
 import { followToExit, untilCompleted } from '../execute/job.ts';
 import { type DesiredContainer, type FoundContainer, isLive } from '../model/container.ts';
 import { differences } from '../model/differences.ts';
 import { defaultPrefix, type Names } from '../model/names.ts';
+import { groupBySlot } from '../model/nodes.ts';
 import { createAhead, stopFirst } from './replacement.ts';
 import { call, type Operation, removal, type Step } from './steps.ts';
 import { UNRESOLVED, type Workload } from './workload.ts';
 
 /** Replicas are replaced one at a time, and additional ones start together. */
-export function planPlain(workload: Workload, found: readonly FoundContainer[], names: Names, mustBeHealthy: boolean): Step[] {
+export function planPlain(
+  workload: Workload,
+  found: readonly FoundContainer[],
+  names: Names,
+  mustBeHealthy: boolean,
+): Step[] {
   const { count } = workload;
   const slots = groupBySlot(found).map(({ first, more }) => [first, ...more]);
-  const steps = (containers: readonly FoundContainer[]) => planSlot(workload, containers, names, mustBeHealthy);
+  const steps = (containers: readonly FoundContainer[]) =>
+    planSlot(workload, containers, names, mustBeHealthy);
   if (count === 1 && slots.length <= 1) return steps(found);
   const branches = Array.from({ length: Math.max(0, count - slots.length) }, () => steps([]));
   return [
@@ -70,8 +76,8 @@ function planSlot(
     }),
     ...(previous &&
       !previous.isFinished &&
-// Without its peer, it cannot start again. The rollback of the app replaces both.
-!previous.losesPeer && {
+      // Without its peer, it cannot start again. The rollback of the app replaces both.
+      !previous.losesPeer && {
         rollback: {
           operations: [
             { do: 'retire', containers: [container, ...others] },

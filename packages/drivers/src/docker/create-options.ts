@@ -10,9 +10,9 @@ import {
   type Published,
   type RunSettings,
   type Spec,
-  variablesOf,
   shortId,
   stopSeconds,
+  variablesOf,
 } from '@rollcall/deploy';
 import { commandVariables, dropsCmd } from './app-command.ts';
 import { portOptions } from './balancer-ports.ts';

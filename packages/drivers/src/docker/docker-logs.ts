@@ -1,10 +1,11 @@
 /** Reads the log of a container. */
-import { framed } from './terminal-log.ts';
+
 import type { Readable } from 'node:stream';
 import type { LogOptions, StdoutLine, StdoutOptions } from '@rollcall/deploy';
 import { type Chunks, type Container, linesOf, statusOf } from '@rollcall/docker';
 import { engineError } from './engine-error.ts';
 import { stdoutLines } from './stdout-lines.ts';
+import { framed } from './terminal-log.ts';
 
 export interface LogQuery {
   readonly stdout: boolean;

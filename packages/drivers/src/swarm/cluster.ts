@@ -7,7 +7,14 @@ import { SETTINGS_KEY } from './engine/swarm-engine.ts';
 import { presentTasks, REVISION_LABEL } from './engine/tasks.ts';
 import { PERMANENT_KEYS } from './keys.ts';
 import { managerProblem } from './managers.ts';
-import { drainedLabel, isActive, memberLabel, MANAGER_LABEL, RECREATE_ADVICE, type SwarmSettings } from './model.ts';
+import {
+  drainedLabel,
+  isActive,
+  MANAGER_LABEL,
+  memberLabel,
+  RECREATE_ADVICE,
+  type SwarmSettings,
+} from './model.ts';
 import { stateVolume } from './services.ts';
 import { versionProblems } from './versions.ts';
 import { removeServices } from './wait.ts';
@@ -54,7 +61,8 @@ export async function configureSwarm(
       `x-rollcall.swarm.hosts.${key} is ignored, because the Swarm's hosts are ${names.join(', ')}.`,
     );
   await engine.store.write(SETTINGS_KEY, Buffer.from(JSON.stringify(settings)));
-  if (!network) await engine.createNetwork(name, { [CLUSTER_LABEL]: name, [MANAGER_LABEL]: engine.managerId });
+  if (!network)
+    await engine.createNetwork(name, { [CLUSTER_LABEL]: name, [MANAGER_LABEL]: engine.managerId });
 }
 
 /** Removes the images and secrets that no service needs. Swarm's own rollback needs those of the previous spec. */

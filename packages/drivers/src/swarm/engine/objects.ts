@@ -71,7 +71,10 @@ export interface Task {
     readonly Err?: string;
     readonly ContainerStatus?: { readonly ContainerID?: string; readonly ExitCode?: number };
   };
-  readonly NetworksAttachments?: readonly { readonly Network?: { readonly Spec: { readonly Name: string } }; readonly Addresses?: readonly string[] }[];
+  readonly NetworksAttachments?: readonly {
+    readonly Network?: { readonly Spec: { readonly Name: string } };
+    readonly Addresses?: readonly string[];
+  }[];
 }
 
 export interface Node {

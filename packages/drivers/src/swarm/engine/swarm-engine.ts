@@ -123,7 +123,11 @@ export class SwarmEngine extends DockerEngine {
   }
 
   /** A network spans all hosts, unless it has a driver of its own. */
-  override async createNetwork(name: string, labels: Readonly<Record<string, string>>, definition: NetworkDefinition = {}): Promise<void> {
+  override async createNetwork(
+    name: string,
+    labels: Readonly<Record<string, string>>,
+    definition: NetworkDefinition = {},
+  ): Promise<void> {
     if (definition.driver) return await super.createNetwork(name, labels, definition);
     const { encrypted, mtu } = await this.settings();
     const options = {
@@ -228,7 +232,9 @@ export class SwarmEngine extends DockerEngine {
 
   async #startRemote(id: string, command: readonly string[]): Promise<RemoteCommand | undefined> {
     const task = this.#tasks.get(id);
-    const attachment = task?.NetworksAttachments?.find(({ Network }) => Network?.Spec.Name === this.api.cluster);
+    const attachment = task?.NetworksAttachments?.find(
+      ({ Network }) => Network?.Spec.Name === this.api.cluster,
+    );
     const [address] = attachment?.Addresses?.[0]?.split('/') ?? [];
     const key = await this.store.read(CONTROL_KEY);
     if (!task || stateOf(task) !== 'running' || !address || !key) return undefined;

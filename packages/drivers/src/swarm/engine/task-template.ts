@@ -41,7 +41,9 @@ export function nodeTemplate(inputs: NodeTemplateInputs): TaskTemplate {
   const { HostConfig: host } = options;
   const variables = [
     // These name a container, but a task gets its name from Swarm.
-    ...options.Env.filter((each) => each !== `ROLLCALL_NODE=${prefix}` && each !== `HOSTNAME=${prefix}.${cluster}`),
+    ...options.Env.filter(
+      (each) => each !== `ROLLCALL_NODE=${prefix}` && each !== `HOSTNAME=${prefix}.${cluster}`,
+    ),
     ...Object.entries(env).map(([name, value]) => `${name}=${value}`),
   ];
   const hiding = Object.fromEntries(inputs.directories.map((path) => [path, 'mode=755']));
