@@ -43,7 +43,7 @@ describe.each(['classic', 'containerd'])('with the %s image store', (store) => {
     await docker('build', '--quiet', '--tag', tag, '/context');
   }
 
-  async function deploy(name: App, version: string, swarm = false): Promise<void> {
+  async function deploy(name: App, version: string, swarm = false): Promise<string> {
     await build('shop', dockerfile(version));
     const web = {
       image: 'shop',
@@ -59,7 +59,7 @@ describe.each(['classic', 'containerd'])('with the %s image store', (store) => {
       join(directory, `${name}.yaml`),
       JSON.stringify({ name, ...app, 'x-rollcall': { ...ports, swarm } }),
     );
-    await rollcall(name, 'deploy', ...QUICKLY);
+    return await rollcall(name, 'deploy', ...QUICKLY);
   }
 
   async function provideImages(): Promise<void> {
@@ -77,8 +77,20 @@ describe.each(['classic', 'containerd'])('with the %s image store', (store) => {
   });
   afterAll(() => stage?.close());
 
+  it('deploys after a prune, and leaves the database running although its image may have lost its name', async () => {
+    for (const version of ['one', 'two']) await deploy('shop', version);
+    const before = await database();
+    // The CLI would need minutes to build the runtime again.
+    const keeper = await docker('create', 'rollcall/runtime', 'none');
+    await docker('image', 'prune', '--all', '--force');
+    await docker('rm', keeper);
+    for (const name of store === 'classic' ? ['shop', 'db'] : ['shop'])
+      await expect(docker('image', 'inspect', name)).rejects.toThrow('No such image');
+    expect(await deploy('shop', 'three')).not.toMatch(/\bdb (was rebuilt|has data)/);
+    expect(await database()).toBe(before);
+  });
+
   it('pins three releases and the database, without creating volumes', async () => {
-    for (const version of ['one', 'two', 'three']) await deploy('shop', version);
     const pins = await host.client.listContainers({ all: true, filters: { label: ['rollcall.pin=shop'] } });
     expect(pins.map(({ Mounts }) => Mounts.filter(({ Type }) => Type === 'volume'))).toEqual([
       [],
@@ -98,10 +110,8 @@ describe.each(['classic', 'containerd'])('with the %s image store', (store) => {
   });
 
   // https://github.com/basecamp/kamal/pull/270
-  it('rolls back twice and forward again between prunes, and leaves the database running', async () => {
+  it('rolls that deploy back, then further back and forward after another prune, and leaves the database running', async () => {
     const before = await database();
-    await docker('image', 'prune', '--all', '--force');
-    await expect(docker('image', 'inspect', 'shop')).rejects.toThrow('No such image');
     expect(await rollcall('shop', 'rollback', ...QUICKLY)).not.toMatch(/\bdb has data|could not/);
     expect(await served()).toBe('two');
     await docker('system', 'prune', '--all', '--force', '--filter', 'label!=rollcall.pin');
