@@ -50,6 +50,7 @@ services:
     init: true
     volumes: [data:/data]
 volumes: { data: {} }
+networks: { back: { internal: true } }
 secrets: { token: { environment: TOKEN } }
 `;
 
@@ -74,7 +75,7 @@ export class SwarmApp {
     });
     const app = new SwarmApp(name, terminal, machines);
     for (const [file, text] of Object.entries({ ...DOCKERFILES, 'compose.yaml': COMPOSE_FILE }))
-      await app.#write(file, text);
+      await app.write(file, text);
     await app.set({});
     return app;
   }
@@ -91,7 +92,7 @@ export class SwarmApp {
     const lines = Object.entries(this.#variables).map(
       ([name, value]) => `${name}=${JSON.stringify(value)}\n`,
     );
-    await this.#write('.env', lines.join(''));
+    await this.write('.env', lines.join(''));
   }
 
   /**
@@ -107,7 +108,7 @@ export class SwarmApp {
       swarm: typeof swarm === 'boolean' ? swarm : { hosts, ...swarm },
       ...cluster,
     };
-    await this.#write('compose.override.yaml', JSON.stringify({ 'x-rollcall': extension, services }));
+    await this.write('compose.override.yaml', JSON.stringify({ 'x-rollcall': extension, services }));
   }
 
   /** Makes a machine's engine the terminal's local one. */
@@ -149,7 +150,7 @@ export class SwarmApp {
     return new SwarmOverview(await this.#terminal.run('rollcall ps --json'));
   }
 
-  async #write(file: string, text: string): Promise<void> {
+  async write(file: string, text: string): Promise<void> {
     await writeFile(join(this.#terminal.directory, file), text);
   }
 }

@@ -22,13 +22,22 @@ beforeAll(async () => {
   [manager, worker] = machines.all as [Machine, Machine];
   app = await SwarmApp.open(stage, machines);
   await worker.startSshd(stage);
-  await app.configure(true);
+  await app.write('motd', 'mounted\n');
+  await configure();
 });
 
 afterAll(async () => {
   if (app) await removeNamed(stage.docker, app.name);
   await stage?.close();
 });
+
+async function configure(cluster = {}): Promise<void> {
+  const volumes = ['./motd:/srv/motd:ro'];
+  await app.configure(true, {
+    cluster: { mounts: { './motd': 'config' }, ...cluster },
+    services: { web: { volumes, networks: ['default', 'back'] }, db: { volumes, networks: ['back'] } },
+  });
+}
 
 const harmedBy = async (change: () => Promise<unknown>) =>
   (await requestsDuring(machines.all, change)).filter(isHarmed);
@@ -77,6 +86,14 @@ test('a node on another host has its variables and secrets, and reaches the data
   expect(await manager.docker('service', 'inspect', `${app.name}_web`)).not.toContain('first-token');
 });
 
+test('mounted configuration reaches every host, and a name resolves only in its networks', async () => {
+  for (const target of [first.nodeOn(worker, 'web'), 'db'])
+    expect(await app.succeed(`exec ${target} -- cat /srv/motd`)).toBe('mounted\nexit 0\n');
+  const get = (url: string) => app.run(`exec ${first.nodeOn(worker, 'worker')} -- wget -qO- ${url}`);
+  expect(await get('http://web:3000/health')).toContain('{"healthy":true}');
+  expect(await get('http://db:8000/starts')).toContain('bad address');
+});
+
 test("logs come from other hosts, and show a client's real address", async () => {
   await request(`${worker.url}/health`);
   const { IPAM } = await stage.docker.getNetwork(machines.network).inspect();
@@ -103,7 +120,7 @@ test('drain, why and maintenance work across hosts', async () => {
 
 test('a new image, a new secret and new balancers lose no request', async () => {
   await app.set({ VERSION: '2', TOKEN: 'second-token' });
-  await app.configure(true, { cluster: { 'balancer-env': { ROLLCALL_WAIT_SECONDS: 20 } } });
+  await configure({ 'balancer-env': { ROLLCALL_WAIT_SECONDS: 20 } });
   expect(await harmedBy(() => app.succeed('deploy --watch 1'))).toEqual([]);
   const second = await app.ps();
   expect(second.nodeOn(worker, null)).not.toBe(first.nodeOn(worker, null));

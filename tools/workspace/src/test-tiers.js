@@ -32,6 +32,8 @@ export const SLOW = testFiles({
     'getting-started',
     'compose-deploy',
     'containerd-store',
+    'differential',
+    'prune',
     'django-example',
     'protection',
   ],
