@@ -90,7 +90,8 @@ export async function readDocument(project: Project, name?: string): ReturnType<
   try {
     return await project.read([], name);
   } catch (error) {
-    if (!(error instanceof CliError && error.adviceText.join().includes('required variable'))) throw error;
+    if (!(error instanceof CliError && error.advice.some((line) => line.includes('required variable'))))
+      throw error;
     const written = JSON.stringify(project.files.map(({ text }) => parseWritten(text)));
     const probes = [...written.matchAll(/(?<!\$)\$\{(\w+)(:?)\?/g)].map(([, key, colon]) => [
       key,

@@ -29,7 +29,7 @@ export {
   upgradeWarnings,
   warnIfUpgradeDue,
 } from './images/running-builds.ts';
-export { withSavedImage } from './images/ship/saved-image.ts';
+export { asBuildCache, withSavedImage } from './images/ship/saved-image.ts';
 export { shipImage } from './images/ship/ship.ts';
 export { wantedBuild } from './images/wanted-build.ts';
 export {

@@ -118,7 +118,7 @@ function unsupportedNames(keys: ClusterExtension, names: readonly string[]): Pro
 }
 
 function staticNodeAddresses(services: readonly AppService[]): Problem[] {
-  const reason = `cannot have a static address with swarm: remove it, or remove ${EXTENSION} from the service`;
+  const reason = `cannot have a static address on several hosts: remove it, or remove ${EXTENSION} from the service`;
   return services
     .filter((each) => each.role === 'backend' && hasStaticAddress(each))
     .map(({ service }) => ({ path: ['services', service, 'networks'], reason }));

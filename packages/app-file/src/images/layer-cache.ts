@@ -3,7 +3,7 @@
  * which the server would have to receive and store. See https://docs.docker.com/build/cache/backends/inline/
  */
 import { type BuildRecord, CliError, type Engine, repositoryName } from '@rollcall/deploy';
-import { type ImageHost, withSavedImage } from '@rollcall/drivers';
+import { asBuildCache, type ImageHost, withSavedImage } from '@rollcall/drivers';
 import { completeInlineCache } from './inline-cache.ts';
 
 interface CacheSource {
@@ -32,14 +32,11 @@ export async function withLayerCache(
   progress.waiting(`the download of ${image} as a build cache`);
   try {
     await withSavedImage({ from: engine, id: last.image, signal }, async (saved, directory) => {
-      // The Docker client is slow to load, so it is imported on demand.
-      const { moveToLayout } = await import('@rollcall/docker');
       const { config, kept } = completeInlineCache(saved.config, cache);
       cache = kept;
-      const digest = await moveToLayout({ ...saved, config }, directory);
+      const source = await asBuildCache({ ...saved, config }, directory);
       progress.note(`downloaded ${image} as a build cache`);
-      // A loaded image would not do: only the classic store's builder looks for a cache on its engine.
-      await build(`type=local,src=${directory},digest=${digest}`);
+      await build(source);
     });
   } catch (error) {
     if (!(error instanceof CliError && ['ENGINE_FAILED', 'FILE_UNFIT'].includes(error.code))) throw error;

@@ -26,6 +26,7 @@ export interface Additions extends Choices {
 /** The files that may be edited, by path. */
 type Drafts = ReadonlyMap<string, Draft>;
 
+const SERVER_KEYS = ['host', 'swarm'];
 const LOCAL_HTTP = 8080;
 const LOOPBACK = '127.0.0.1';
 
@@ -36,7 +37,7 @@ const LOOPBACK = '127.0.0.1';
 export function complete(top: Draft, drafts: Drafts, additions: Additions): void {
   const { name, host, https, nodes, services, main, front, isForServer, variables } = additions;
   const lacks = (key: string) => top.get([EXTENSION, key]) === undefined;
-  const wasLocal = ['host', 'bind', 'swarm'].every(lacks);
+  const wasLocal = [...SERVER_KEYS, 'bind'].every(lacks);
   if (name !== undefined) top.prepend('name', scalarText(name));
   if (host !== undefined) top.set([EXTENSION, 'host'], scalarText(host));
   if (host !== undefined && lacks('protect')) top.set([EXTENSION, 'protect'], 'true');
@@ -100,7 +101,7 @@ function placeBalancer(
     getsRoute || services.some((each) => hasHttpRoute(each) || (!wasLocal && each['x-rollcall']?.route));
   if (!isRouted && plain.some((each) => each['network_mode'] === 'host' || isDiscovered(each)))
     taken.push(80);
-  const usual = key('host') || key('swarm') || (https ?? key('https')) ? 80 : LOCAL_HTTP;
+  const usual = SERVER_KEYS.some(key) || (https ?? key('https')) ? 80 : LOCAL_HTTP;
   if (key('http') === undefined && taken.includes(usual) && !https) {
     let port = Number(main && mainMapping(main)?.published) || LOCAL_HTTP;
     while (taken.includes(port)) port += 1;

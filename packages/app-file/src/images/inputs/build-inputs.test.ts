@@ -120,8 +120,8 @@ it('finds base images, but not stages or other arguments', async () => {
 
 it.each([
   ['\uFEFF/a/\r\n#b', 'a/b', '#b'],
-  ['*.md', 'a.md', 'docs/a.md'],
-  ['**.md', 'docs/a.md', 'a.MD'],
+  ['*.md', 'a.md', 'notes/a.md'],
+  ['**.md', 'notes/a.md', 'a.MD'],
   ['a/**/c', 'a/c', 'a/bc'],
   ['app/(admin)+', 'app/(admin)+', 'app/admin'],
   ['*.py[cod]', 'a.pyc', 'a.py'],

@@ -30,6 +30,16 @@ export async function withSavedImage(
   }
 }
 
+/**
+ * A loaded image would not do, because only the classic store's builder looks for a cache on its engine.
+ *
+ * @returns a value for `cache_from`
+ */
+export async function asBuildCache(image: SavedImage, directory: string): Promise<string> {
+  const { moveToLayout } = await import('@rollcall/docker');
+  return `type=local,src=${directory},digest=${await moveToLayout(image, directory)}`;
+}
+
 async function unpack(
   from: Engine,
   id: string,
