@@ -104,7 +104,10 @@ test('a changed file replaces only its service, and rolls back', async () => {
 });
 
 test('down removes the copies, but nothing that the app has stored', async () => {
-  const [, kept] = /the volume (\S+) is kept/.exec(await rollcall('down')) ?? [];
-  expect(await copies()).toEqual([kept]);
+  // The size stays the same.
+  await rollcall(`exec store -- sh -c 'echo INI > /data/app.ini'`);
+  const kept = [...(await rollcall('down')).matchAll(/the volume (\S+) is kept, .* stored (\S+) in it/g)];
+  expect(kept.map(([, , file]) => file).sort()).toEqual(['data', 'photo.jpg']);
+  expect((await copies()).sort()).toEqual(kept.map(([, volume]) => volume).sort());
   expect(await terminal.run(`cat ${server}/data/row data/row`)).toBe('server\nlaptop\n');
 });

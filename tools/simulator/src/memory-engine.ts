@@ -187,6 +187,6 @@ function hostFileEffects(host: MemoryHost): Effects<Engine['hostFiles']> {
     upload: (_, { volume }) => host.writeVolume(volume, {}),
     copies: (cluster) =>
       [...host.volumes.keys()].filter((name) => name.startsWith(copyVolume(cluster, '', false))),
-    addedFile: () => undefined,
+    writtenFile: () => undefined,
   };
 }

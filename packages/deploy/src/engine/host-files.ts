@@ -9,6 +9,6 @@ export interface HostFiles {
   upload(cluster: string, copy: Copy): Promise<void>;
   /** The volumes of a cluster's copies. */
   copies(cluster: string): Promise<string[]>;
-  /** The path of a file that a container has added to a copy; undefined if there is none. */
-  addedFile(volume: string, ignored: RegExp): Promise<string | undefined>;
+  /** The path of a file that a container has added to a copy or changed in it. It is empty if the copy is that file. */
+  writtenFile(volume: string, ignored: RegExp): Promise<string | undefined>;
 }

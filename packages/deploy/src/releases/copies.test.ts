@@ -13,7 +13,7 @@ it('removes the copies of dropped and failed releases, unless the app has stored
   const removed: string[] = [];
   const engine = {
     removeVolume: async (volume: string) => removed.push(volume),
-    hostFiles: { addedFile: async (volume: string) => (volume === 'used.rw' ? 'photo.jpg' : undefined) },
+    hostFiles: { writtenFile: async (volume: string) => (volume === 'used.rw' ? 'photo.jpg' : undefined) },
   };
   const releases = ['kept', 'dropped.rw', 'used.rw'].map((volume) => ({ services: [mounting(volume)] }));
   const cluster = { name: 'shop', engine, all: [], containers: [] } as unknown as Cluster;

@@ -9,7 +9,7 @@ const REGENERATED =
   /(^|\/)(__pycache__|node_modules|vendor|\.?venv|\.next|\.?cache|tmp|storage\/framework)\/|\.(pyc|pid|lock|log)$/;
 
 async function storedFile(volume: string, engine: Engine): Promise<string | undefined> {
-  return isWritableCopy(volume) ? await engine.hostFiles.addedFile(volume, REGENERATED) : undefined;
+  return isWritableCopy(volume) ? await engine.hostFiles.writtenFile(volume, REGENERATED) : undefined;
 }
 
 /** A failure is only a warning. The engine keeps a copy that is in use. */
@@ -22,7 +22,8 @@ export async function removeCopies(
     await orWarn(progress, async () => {
       const file = await storedFile(volume, engine);
       if (file === undefined) await engine.removeVolume(volume);
-      else progress?.warn(`the volume ${volume} is kept, because the app has stored ${file} in it.`);
+      else
+        progress?.warn(`the volume ${volume} is kept, because the app has stored ${file || 'data'} in it.`);
     });
   }
 }
@@ -38,8 +39,8 @@ export async function reportStoredFiles(
       const file = await storedFile(volume, engine);
       if (file === undefined) return;
       progress?.warn(
-        `the app has stored ${source}/${file}, which the new release does not have. It remains in the volume ${volume}. ` +
-          'To keep such files across releases, list their directory under x-rollcall.mounts as data.',
+        `the app has stored ${file ? `${source}/${file}` : `data in ${source}`}, which the new release does not have. It remains in the volume ${volume}. ` +
+          'To keep such files across releases, list them or their directory under x-rollcall.mounts as data.',
       );
     });
   }

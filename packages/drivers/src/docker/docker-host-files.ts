@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
 import { pipeline, type Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
@@ -20,7 +21,7 @@ import { ignoreMissing, type WithImage, withUnstartedContainer } from './unstart
 
 const MOUNT_POINT = '/rollcall-files';
 const CONTENT = `${MOUNT_POINT}/${COPY_CONTENT}`;
-/** Lists the uploaded paths. */
+/** Lists the path and the digest of each uploaded file. */
 const MANIFEST = `${MOUNT_POINT}/manifest.json`;
 /** The last entry of an upload, so an interrupted one lacks it. */
 const COMPLETE = `${MOUNT_POINT}/complete`;
@@ -73,12 +74,15 @@ export class DockerHostFiles implements HostFiles {
     const Mounts = [mount as unknown as Dockerode.MountSettings];
     await this.#withContainer(`store ${source}`, { Mounts }, async (container) => {
       if (await statPath(container, COMPLETE).catch(ignoreMissing)) return;
+      const manifest = entries.flatMap(({ path, content }) =>
+        content ? [[posix.normalize(path), createHash('sha256').update(content).digest('hex')]] : [],
+      );
       const all = [
         ...entries.map((entry) => ({ ...entry, path: posix.join(CONTENT, entry.path) })),
         {
           path: MANIFEST,
           mode: 0o400,
-          content: Buffer.from(JSON.stringify(entries.map(({ path }) => path))),
+          content: Buffer.from(JSON.stringify(manifest)),
         },
         { path: COMPLETE, mode: 0o400, content: Buffer.alloc(0) },
       ];
@@ -93,18 +97,19 @@ export class DockerHostFiles implements HostFiles {
     return (Volumes ?? []).map(({ Name }) => Name).filter(isCopy);
   }
 
-  async addedFile(volume: string, ignored: RegExp): Promise<string | undefined> {
+  async writtenFile(volume: string, ignored: RegExp): Promise<string | undefined> {
     return await this.#withContainer(
       `read the volume ${volume}`,
       { Binds: [`${volume}:${MOUNT_POINT}`] },
       async (container) => {
         if (!(await statPath(container, COMPLETE).catch(ignoreMissing))) return undefined;
-        const uploaded = new Set<string>(JSON.parse(await textOf(container, MANIFEST)));
-        // The engine adds empty files as mount points.
-        return await findEntry(
-          container,
-          (path, { size }) => Boolean(size) && !uploaded.has(path) && !ignored.test(path),
-        );
+        const uploaded = new Map<string, string>(JSON.parse(await textOf(container, MANIFEST)));
+        return await findEntry(container, async (path, { size }, content) => {
+          // The engine adds empty files as mount points.
+          if (!size || ignored.test(path)) return false;
+          const digest = uploaded.get(posix.normalize(path));
+          return digest === undefined || digest !== (await digestOf(content));
+        });
       },
     );
   }
@@ -171,6 +176,12 @@ function archive(entries: readonly CopyEntry[], owner: { uid: number; gid: numbe
   return tar;
 }
 
+async function digestOf(content: Readable): Promise<string> {
+  const hash = createHash('sha256');
+  for await (const chunk of content) hash.update(chunk);
+  return hash.digest('hex');
+}
+
 async function textOf(container: Container, path: string): Promise<string> {
   return (await container.getArchive({ path }).then(firstFileOf, ignoreMissing)) ?? '';
 }
@@ -178,13 +189,13 @@ async function textOf(container: Container, path: string): Promise<string> {
 /** Stops the download at the first match, because an app may have stored any amount. */
 async function findEntry(
   container: Container,
-  matches: (path: string, header: Headers, content: Readable) => Promise<boolean> | boolean,
+  matches: (path: string, header: Headers, content: Readable) => Promise<boolean>,
 ): Promise<string | undefined> {
   const download = await container.getArchive({ path: CONTENT });
   return await new Promise((resolve, reject) => {
     const entries = extract().on('entry', (header, content, next) => {
       const path = posix.relative(COPY_CONTENT, header.name);
-      Promise.resolve(matches(path, header, content)).then((isMatch) => {
+      matches(path, header, content).then((isMatch) => {
         content.resume();
         if (!isMatch) return next();
         resolve(path);
