@@ -39,6 +39,7 @@ it.each([{ RUN_SECONDS: '0.01' }, { RUN_SECONDS: '20' }, { RUN_SECONDS: '1', 'no
     expect(await startedBy(simulation, 'deploy 2')).toEqual(['seed', 'app']);
     expect(simulation.transcript).toMatch(/run +seed +job/);
     expect(await startedBy(simulation, 'rollback')).toEqual(['app']);
+    expect(simulation.transcript).toContain('seed has exited with 0, so it counts as finished');
   },
 );
 

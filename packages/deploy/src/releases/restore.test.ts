@@ -25,3 +25,24 @@ it('returns to a stopped database whose successor with another image never start
     notes: [],
   });
 });
+
+it("returns a database with a newer image to the release's networks, and keeps that image", async () => {
+  const mounts = [{ type: 'volume' as const, source: 'data', path: '/db', isWritable: true }];
+  const spec = { image: 'postgres:17.1', env: {}, service: 'db', release: 1 };
+  const services = [{ service: 'db', role: 'plain' as const, count: 1, spec }];
+  const restore = (extras: object) =>
+    planRestoration(
+      { number: 1, createdAt: '', changes: [], secrets: {}, services },
+      {
+        name: 'rollcall',
+        engine: {} as Engine,
+        containers: [],
+        all: [plainContainer('db2', { mounts }, { image: 'postgres:17.2', release: 2, extras })],
+      },
+    );
+  const { workloads, differing, notes } = await restore({ networks: [{ network: 'shop_backend' }] });
+  expect(workloads.map(({ spec }) => [spec.image, spec.extras])).toEqual([['postgres:17.2', {}]]);
+  expect(differing).toMatchObject([{ service: 'db', action: 'replace' }]);
+  expect(notes).toEqual([expect.stringContaining('db has data')]);
+  expect(await restore({})).toMatchObject({ workloads: [], obsolete: [], notes });
+});

@@ -1,10 +1,12 @@
 /** Plans the return of a cluster to a release. */
 
+import { isDeepStrictEqual } from 'node:util';
 import type { Cluster } from '../cluster/cluster.ts';
 import { finishedIds } from '../cluster/finished.ts';
 import { halfReplaced } from '../cluster/overview/unfinished.ts';
 import { pendingRelease } from '../cluster/pending.ts';
 import type { FoundContainer } from '../model/container.ts';
+import { serviceEndpoints } from '../model/endpoints.ts';
 import { volumeSource } from '../model/mounts.ts';
 import { countOf, isDeployed, planChanges, type ServiceChange } from '../plan/changes.ts';
 import type { DesiredApp } from '../plan/desired.ts';
@@ -17,7 +19,7 @@ import {
   serviceKeys,
   type Workload,
 } from '../plan/workload.ts';
-import { type Release, type ReleasedService, releasedContainers } from './release.ts';
+import { isAsReleased, type Release, type ReleasedService, releasedContainers } from './release.ts';
 import { releasedImage, runsReleasedImage } from './released-image.ts';
 
 /** It has no order, because an earlier release cannot vouch that the running one tolerates a second writer. */
@@ -55,10 +57,14 @@ export async function planRestoration(
   );
   const kept = new Set(stateful);
   const workloads: Workload[] = [];
+  const rejoining: Workload[] = [];
   for (const released of release.services.filter(isLasting)) {
     const holders = stateful.filter((container) => holdsDataOf(container, released));
     const isSameImage = await Promise.all(holders.map((each) => runsReleasedImage(each, released, cluster)));
-    if (isSameImage.includes(false)) continue;
+    if (isSameImage.includes(false)) {
+      rejoining.push(...inReleasedNetworks(released, holders, cluster.name));
+      continue;
+    }
     for (const holder of holders) kept.delete(holder);
     const existing = containersOf(released, counts);
     const count = existing.length > 0 ? countOf(existing) : released.count;
@@ -71,7 +77,13 @@ export async function planRestoration(
     });
   }
   rejectHandovers(workloads, containers);
-  const staying = serviceKeys([...kept]);
+  const staying = serviceKeys([...kept]).filter((key) => !workloads.some((each) => isSameService(each, key)));
+  workloads.push(...rejoining);
+  const skipped = release.services.filter(
+    (released) =>
+      !isLasting(released) &&
+      !containersOf(released, serviceContainers(cluster)).every((each) => isAsReleased(each, released)),
+  );
   const obsolete = serviceKeys(containers).filter(
     (key) => ![...workloads, ...staying].some((each) => isSameService(each, key)),
   );
@@ -84,13 +96,42 @@ export async function planRestoration(
       Object.entries(release.secrets).map(([version, text]) => [version, Buffer.from(text, 'base64')]),
     ),
     whole: 'rollback',
-    notes: staying
-      .filter((key) => !workloads.some((each) => isSameService(each, key)))
-      .map(
+    notes: [
+      ...staying.map(
         ({ service }) =>
           `${service} has data, so it is not rolled back, although its image is not part of release ${release.number}.`,
       ),
+      ...skipped.map(
+        ({ service }) =>
+          `${service} has exited with 0, so it counts as finished and is not rolled back. If it should keep running, deploy it with \`restart: unless-stopped\`.`,
+      ),
+    ],
   };
+}
+
+/** A database that keeps its newer image must still be where the release's other services look for it. */
+function inReleasedNetworks(
+  released: ReleasedService,
+  holders: readonly FoundContainer[],
+  cluster: string,
+): Workload[] {
+  const own = containersOf(released, holders);
+  const { spec, imageId } = own.toSorted((a, b) => (b.spec?.release ?? 0) - (a.spec?.release ?? 0))[0] ?? {};
+  if (!spec) return [];
+  const {
+    networks: _external,
+    extras: { networks: _custom, aliases: _aliases, ...extras } = {},
+    ...rest
+  } = spec;
+  const { networks: external, extras: { networks, aliases } = {} } = released.spec;
+  const moved = {
+    ...rest,
+    ...(external && { networks: external }),
+    extras: { ...extras, ...(networks && { networks }), ...(aliases && { aliases }) },
+  };
+  if (isDeepStrictEqual(serviceEndpoints(moved, cluster), serviceEndpoints(spec, cluster))) return [];
+  const { service, role, dependsOn = [] } = released;
+  return [{ service, role, spec: moved, imageId, count: countOf(own), dependsOn, strategy: STRATEGY }];
 }
 
 /** Like a job, these do not run in a rollback: an earlier migration may reject the newer schema. */
