@@ -47,6 +47,8 @@ export interface Spec extends RunSettings {
   readonly serviceNames?: readonly string[];
   /** The same for a plain container. It is not a difference, so a new service does not restart a database. */
   readonly initialServiceNames?: readonly string[];
+  /** The names that it looks up in the cluster's network first. A change does not replace the container. */
+  readonly ownNames?: readonly string[];
   /** Balancers only. */
   readonly published?: Published;
   /** Balancers after the first: the ports of the first one, whose clients they also accept. */

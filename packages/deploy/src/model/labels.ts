@@ -42,6 +42,7 @@ export const specSchema = v.object({
   service: v.exactOptional(v.string()),
   routes: v.exactOptional(v.array(v.string())),
   serviceNames: v.exactOptional(v.array(v.string())),
+  ownNames: v.exactOptional(v.array(v.string())),
   initialServiceNames: v.exactOptional(v.array(v.string())),
   published: v.exactOptional(published),
   sharedPorts: v.exactOptional(published),

@@ -13,6 +13,17 @@ export function servesNames(env: Environment): boolean {
   return env['ROLLCALL_SERVICE_NAMES']?.trim().toLowerCase() === 'on';
 }
 
-export function withoutLinks({ serviceNames: _names, initialServiceNames: _initial, ...spec }: Spec): Spec {
+export function withoutLinks({
+  serviceNames: _names,
+  initialServiceNames: _initial,
+  ownNames: _own,
+  ...spec
+}: Spec): Spec {
   return spec;
+}
+
+/** Another app may use the same names in an external network. */
+export function callingHolders(spec: Spec): Spec {
+  const ownNames = spec.serviceNames ?? spec.initialServiceNames ?? spec.ownNames;
+  return { ...withoutLinks(spec), ...(spec.networks?.length && ownNames && { ownNames }) };
 }

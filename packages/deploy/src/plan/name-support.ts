@@ -2,15 +2,17 @@
 
 import type { Cluster } from '../cluster/cluster.ts';
 import type { DesiredContainer } from '../model/container.ts';
+import { CliError } from '../model/errors.ts';
+import { msg, suggest } from '../model/message.ts';
 import { nameHolders, supportsNameHolders, tooOldForNames } from '../model/name-holders.ts';
 import { newestBalancer } from '../model/nodes.ts';
 import { ownName } from '../model/own-images.ts';
-import { servesNames, withoutLinks } from '../model/service-names.ts';
+import { callingHolders, servesNames } from '../model/service-names.ts';
 import type { DesiredApp } from './desired.ts';
 
 /**
- * Drops the links from the specs, including those of earlier releases, if the balancers can use name holders. A link
- * would hide the holder.
+ * Drops the links to the balancers from the specs, including those of earlier releases, if the balancers can use name
+ * holders. Such a link would hide the holder.
  *
  * @throws CliError `IMAGE_UNFIT`
  */
@@ -18,10 +20,21 @@ export async function withNameSupport(desired: DesiredApp, cluster: Cluster): Pr
   const balancer = desired.balancers?.[0] ?? newestBalancer(cluster.containers);
   if (!desired.workloads || !balancer || !servesNames(balancer.spec.env)) return desired;
   if (!(await isSupported(balancer, cluster))) {
-    if (nameHolders(cluster).length === 0) return desired;
-    throw tooOldForNames(balancer.spec.image);
+    if (nameHolders(cluster).length > 0) throw tooOldForNames(balancer.spec.image);
+    // A link only works in a network that the balancers have joined.
+    const apart = desired.workloads.find(({ spec }) =>
+      spec.extras?.networks?.some(({ definition }) => definition),
+    );
+    if (!apart) return desired;
+    throw new CliError(
+      'IMAGE_UNFIT',
+      `the balancers are too old for the custom networks of ${apart.service}`,
+      {
+        advice: msg`Run ${suggest('upgrade')} first. If the balancers have a custom image, rebuild it before that.`,
+      },
+    );
   }
-  const workloads = desired.workloads.map((each) => ({ ...each, spec: withoutLinks(each.spec) }));
+  const workloads = desired.workloads.map((each) => ({ ...each, spec: callingHolders(each.spec) }));
   return { ...desired, workloads, holdsNames: true };
 }
 

@@ -27,7 +27,7 @@ export function firstEndpoint(cluster: string, container: DesiredContainer) {
   const [first] = containerEndpoints(container, cluster);
   if (!first) return {};
   const aliases = [...(first.aliases ?? []), ...(servesNames(spec.env) && !oneOff ? [BALANCERS_ALIAS] : [])];
-  const links = [...(first.links ?? []), ...((first.network === cluster && serviceLinks(spec).Links) || [])];
+  const links = [...(first.links ?? []), ...(first.network === cluster ? serviceLinks(spec) : [])];
   return {
     [first.network]: endpointOptions({
       ...first,
@@ -38,9 +38,15 @@ export function firstEndpoint(cluster: string, container: DesiredContainer) {
 }
 
 /**
- * A link is a DNS alias that only this container sees. Docker resolves
- * its target at query time, so it follows the balancers as they are replaced.
+ * A link is a DNS alias that only this container sees. Docker resolves its target at query time, in the link's network,
+ * and before it looks for the name in any other.
  */
-function serviceLinks({ initialServiceNames, serviceNames = initialServiceNames }: Spec) {
-  return serviceNames ? { Links: serviceNames.map((name) => `${BALANCERS_ALIAS}:${name}`) } : {};
+function serviceLinks({
+  initialServiceNames,
+  serviceNames = initialServiceNames,
+  ownNames = [],
+}: Spec): string[] {
+  return (
+    serviceNames?.map((name) => `${BALANCERS_ALIAS}:${name}`) ?? ownNames.map((name) => `${name}:${name}`)
+  );
 }
