@@ -16,7 +16,7 @@ printf 'FROM node\\nCOPY package*.json src /app/\\n' > Dockerfile; printf '**/*.
 async function inputs(script = '', keys: object = {}, { architecture = 'amd64', secret = 'one' } = {}) {
   const cwd = mkdtempSync(join(tmpdir(), 'rollcall-inputs-'));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
-  execSync(`set -e; ${CHECKOUT}\n${script}`, { cwd, stdio: 'pipe' });
+  execSync(`set -e; umask 022; ${CHECKOUT}\n${script}`, { cwd, stdio: 'pipe' });
   const paths = { context: join(cwd, 'app'), additional_contexts: { shared: join(cwd, 'shared') } };
   const section = { ...paths, args: { A: '1', B: '2' }, secrets: [{ source: 'token' }], ...keys };
   return await readInputs([{ service: 'web', section, architecture }], { readSecret: async () => secret });
@@ -30,7 +30,7 @@ async function digest(...given: Parameters<typeof inputs>): Promise<string> {
 
 it.each<Parameters<typeof inputs>>([
   ['touch -t 200001010000 src/a'],
-  ['chmod -R go= ..'],
+  ['chmod -R go+w ..'],
   ['touch src/debug.log'],
   ['echo 1 > docs/a'],
   ['', { args: { B: '2', A: '1' }, cache_from: ['type=gha'] }],
@@ -42,6 +42,8 @@ it.each<Parameters<typeof inputs>>([
   ['echo 1 > src/a'],
   ['mv src/a src/b'],
   ['chmod +x src/a'],
+  ['chmod o-r src/a'],
+  ['chmod o= src'],
   ['mkdir src/empty'],
   ['mkfifo src/pipe'],
   ['touch package-lock.json'],

@@ -7,10 +7,11 @@ import { WHOLE_CONTEXT } from './copied-paths.ts';
 import { type Dockerignore, PathPattern } from './dockerignore.ts';
 
 const CONCURRENT_READS = 32;
+/** Git tracks the owner's execute bit. An app that is not root needs the others' read bit, which the usual umasks keep. */
+const SIGNIFICANT_MODE = 0o104;
 
 /**
- * Digests the files that a build can read, by what Git tracks about them: path, content and the execute bit. Every
- * clone of a commit therefore has the same digest.
+ * Digests the files that a build can read, so that every ordinary clone of a commit has the same digest.
  *
  * @param copied patterns that select the files
  * @throws Error if a file cannot be read
@@ -53,10 +54,11 @@ export async function contextDigest(
 async function describe(path: string, entry: Dirent): Promise<string> {
   if (basename(path) === '.git') return await describeRepository(path);
   if (entry.isSymbolicLink()) return `link ${await readlink(path)}`;
-  if (!entry.isFile()) return entry.isDirectory() ? 'directory' : 'special';
+  const mode = (await stat(path)).mode & SIGNIFICANT_MODE;
+  if (!entry.isFile()) return entry.isDirectory() ? `directory ${mode}` : 'special';
   const hash = createHash('sha256');
   for await (const chunk of createReadStream(path)) hash.update(chunk);
-  return `${(await stat(path)).mode & 0o100 ? 'program' : 'file'} ${hash.digest('hex')}`;
+  return `file ${mode} ${hash.digest('hex')}`;
 }
 
 /** The files in `.git` differ in every clone. A build reads them for the commit and its tags. */
