@@ -57,7 +57,8 @@ export class Draft {
 
   #edit(path: Path, value: string, edited: string, reason?: string): void {
     this.#intended = withValue(this.#intended, path, readData(value));
-    this.changes.push(`${path.join('.')}: ${value}${reason ? ` (${reason})` : ''}`);
+    const key = path.map((each) => (/[./]/.test(String(each)) ? JSON.stringify(each) : each)).join('.');
+    this.changes.push(`${key}: ${value}${reason ? ` (${reason})` : ''}`);
     this.#accept(edited);
   }
 
