@@ -110,7 +110,7 @@ const isNode = ({ Spec }: Task) => labelOf(Spec, PREFIX_LABEL) !== undefined;
 
 function taskTitle(task: Task, { hosts }: SwarmState): string {
   const host = hosts.find(({ id }) => id === task.NodeID);
-  return `${isNode(task) ? nodeName(task) : 'a port holder'}${host ? ` on ${host.name}` : ''}`;
+  return `${isNode(task) ? nodeName(task) : 'a port or name holder'}${host ? ` on ${host.name}` : ''}`;
 }
 
 async function failure(task: Task, state: SwarmState, { name, engine }: SwarmContext): Promise<CliError> {
