@@ -26,7 +26,7 @@ function engineWith(settings: Partial<Spec>): Partial<Engine> {
   return {
     containers: async () => labels.map((each, index) => engineContainer(`node${index}`, { labels: each })),
     imageId: async (name) => (name === 'redis' ? 'sha256:1' : undefined),
-    networks: async () => [{ id: 'network', name: 'rollcall', labels: {} }],
+    networks: async () => [{ id: 'network', name: 'rollcall', labels: { 'rollcall.cluster': 'rollcall' } }],
     hasRuntime: async () => false,
     runsImage: async () => false,
   };
