@@ -9,7 +9,7 @@ import { replaceBalancers } from './balancers.ts';
 import type { SwarmContext } from './context.ts';
 import type { ServiceSpec } from './engine/objects.ts';
 import { PREFIX_LABEL } from './engine/tasks.ts';
-import { spreadNodes } from './hosts.ts';
+import { spreadNodes, unevenServices } from './hosts.ts';
 import type { SwarmHost } from './model.ts';
 import { pullOnHosts } from './pull-job.ts';
 import { removeServices } from './wait.ts';
@@ -85,6 +85,18 @@ it('names the tasks of a removed service that do not stop', async () => {
   await expect(removeServices(['shop_web'], context)).rejects.toThrow(
     'Swarm did not stop web-a on one, web-b on one',
   );
+});
+
+it.each([
+  ['an empty host', {}, {}, 1],
+  ['a new host', {}, { isMember: false }, 1],
+  ['nodes on a drained host', { isDrained: true }, {}, 1],
+  ['an empty host that is drained', {}, { isDrained: true }, 0],
+  ['a host that is down', {}, { state: 'down' }, 0],
+])('predicts whether nodes move with %s', async (_, one, two, count) => {
+  const state = await stuckSwarm().context.engine.state();
+  const hosts = [one, two].map((each, index) => ({ ...HOSTS[index], ...each }) as SwarmHost);
+  expect(unevenServices({ ...state, hosts })).toHaveLength(count);
 });
 
 it('leaves no extra replica if it is interrupted while it evens out the nodes', async () => {

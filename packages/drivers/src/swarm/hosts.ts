@@ -207,6 +207,20 @@ export async function spreadNodes(given: SwarmContext): Promise<void> {
   );
 }
 
+/** The services whose nodes `spreadNodes` moves once every host is admitted and has the images. */
+export function unevenServices(state: SwarmState): ServiceSpec[] {
+  const ready = state.hosts.filter((host) => host.state === 'ready');
+  return appServices(state)
+    .map(({ Spec }) => Spec)
+    .filter((spec) => {
+      const { fresh, stale, isDone } = convergenceOf(spec, state);
+      const countOn = ({ id }: SwarmHost) =>
+        [...fresh, ...stale].filter(({ NodeID }) => NodeID === id).length;
+      if (ready.some((host) => host.isDrained && countOn(host) > 0)) return true;
+      return isDone && misplacedTasks(ready.filter(({ isDrained }) => !isDrained).map(countOn)) > 0;
+    });
+}
+
 function extraTasks(spec: ServiceSpec, state: SwarmState): number {
   const { fresh, isDone } = convergenceOf(spec, state);
   if (!isDone) return 0;

@@ -25,11 +25,11 @@ import type { Act, SwarmContext } from './context.ts';
 import { convergenceOf } from './convergence.ts';
 import type { SwarmState } from './engine/api.ts';
 import { revised } from './engine/task-template.ts';
-import { admitHosts, newHosts, planHostDrain, spreadNodes } from './hosts.ts';
+import { admitHosts, newHosts, planHostDrain, spreadNodes, unevenServices } from './hosts.ts';
 import { HTTPS_SECRET } from './keys.ts';
 import { isActive, type SwarmSettings, whyPinned } from './model.ts';
 import { holdNames, swarmNameHolders } from './names.ts';
-import { appService, BALANCERS, findService, paced } from './services.ts';
+import { appService, BALANCERS, findService, nodeSpec, paced } from './services.ts';
 import { updateNodes } from './update.ts';
 import { removeServices } from './wait.ts';
 
@@ -100,7 +100,21 @@ export function swarmScheduler(desired: DesiredApp, observed: SwarmObservation, 
       const found = findService(state, cluster.name, service);
       return found ? steps('remove service', (context) => removeServices([found.Spec.Name], context)) : [];
     },
-    settle: () => (settings ? [...steps('spread nodes', spreadNodes), ...steps('prune', pruneSwarm)] : []),
+    settle() {
+      if (!settings) return [];
+      const uneven = unevenServices(state).map((spec) => nodeSpec(spec)?.service);
+      const moves = (desired.workloads ?? [])
+        .filter((each) => takes(each) && each.count > 0 && uneven.includes(each.service))
+        .map(
+          ({ service }): Change => ({
+            kind: 'other',
+            action: 'spread',
+            subject: service,
+            details: ['evenly over the hosts'],
+          }),
+        );
+      return [...announced(moves, steps('spread nodes', spreadNodes)), ...steps('prune', pruneSwarm)];
+    },
     teardown: (keepsCertificates) => ({
       first: steps('remove services', (context) => removeFromSwarm(keepsCertificates, context)),
       // The ACME account and the local CA derive from the HTTPS secret.
