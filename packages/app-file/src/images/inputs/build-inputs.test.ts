@@ -9,14 +9,14 @@ import { coversSteps, readInputs } from './build-inputs.ts';
 import { copiedPaths } from './copied-paths.ts';
 import { Dockerignore } from './dockerignore.ts';
 
-const CHECKOUT = `mkdir -p app/src app/docs shared; cd app; touch src/a src/keep.log docs/a package.json ../shared/a
+const CHECKOUT = `umask 022; mkdir -p app/src app/docs shared; cd app; touch src/a src/keep.log docs/a package.json ../shared/a
 printf 'FROM node\\nCOPY package*.json src /app/\\n' > Dockerfile; printf '**/*.log\\n!src/keep.log\\n' > .dockerignore`;
 
 /** The inputs of a new checkout, after a script has changed it. */
 async function inputs(script = '', keys: object = {}, { architecture = 'amd64', secret = 'one' } = {}) {
   const cwd = mkdtempSync(join(tmpdir(), 'rollcall-inputs-'));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
-  execSync(`set -e; umask 022; ${CHECKOUT}\n${script}`, { cwd, stdio: 'pipe' });
+  execSync(`set -e; ${CHECKOUT}\n${script}`, { cwd, stdio: 'pipe' });
   const paths = { context: join(cwd, 'app'), additional_contexts: { shared: join(cwd, 'shared') } };
   const section = { ...paths, args: { A: '1', B: '2' }, secrets: [{ source: 'token' }], ...keys };
   return await readInputs([{ service: 'web', section, architecture }], { readSecret: async () => secret });
