@@ -1,9 +1,8 @@
-/// <reference path="./hbs.d.ts" />
 import { decodeText, readIfPresent, readTextIfPresent, writeIfChanged } from '@rollcall/templating/files';
 import * as v from 'valibot';
 import { BalancerError } from '../errors.ts';
 import { DEFAULT_TEMPLATE_FILE } from '../paths.ts';
-import text from './haproxy.cfg.hbs';
+import { builtInText } from './built-in-template.ts';
 
 /** A template of haproxy.cfg. */
 export interface TemplateSource {
@@ -12,7 +11,7 @@ export interface TemplateSource {
   readonly text: string;
 }
 
-export const builtInTemplate: TemplateSource = { file: 'the built-in template', text };
+export const builtInTemplate: TemplateSource = { file: 'the built-in template', text: builtInText };
 
 /** Decodes a template from a file's bytes. Throws `FileError` FILE_NOT_UNICODE. */
 export function templateFrom(file: string, bytes: Buffer): TemplateSource {

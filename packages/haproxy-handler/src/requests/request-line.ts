@@ -1,7 +1,7 @@
 import * as v from 'valibot';
 
 /*
- * HAProxy writes one line per request, in one of the two log formats of haproxy.cfg.hbs: JSON if the access log is on, and
+ * HAProxy writes one line per request, in one of the two log formats of log-defaults.hbs: JSON if the access log is on, and
  * a short text line otherwise.
  */
 
