@@ -2,11 +2,16 @@
 FROM rollcall/os AS haproxy
 RUN bring-package haproxy /usr/sbin/haproxy
 
+# nginx runs only while a service has the setting `buffering`.
+FROM rollcall/os AS nginx
+RUN bring-package nginx /usr/sbin/nginx
+
 FROM rollcall/base
 
 USER 0:0
 COPY --from=haproxy /brought/ /
-RUN haproxy -v; install -d -m 1777 /usr/local/etc/haproxy /var/lib/rollcall; install -d -m 777 /var/lib/rollcall-ports
+COPY --from=nginx /brought/ /
+RUN haproxy -v; nginx -v; install -d -m 1777 /usr/local/etc/haproxy /var/lib/rollcall; install -d -m 777 /var/lib/rollcall-ports
 COPY rootfs/ /
 COPY role/ /opt/rollcall/role/
 # Compile as root, which owns the code, then switch back to the base image's user.
