@@ -54,17 +54,25 @@ networks: { back: { internal: true } }
 secrets: { token: { environment: TOKEN } }
 `;
 
+/** An app with one service, which deploys much faster. */
+export const WEB_ONLY = `services:
+  web:
+    build: { dockerfile: web.Dockerfile, args: [VERSION] }
+    scale: \${NODES}
+    x-rollcall: { route: "\${ROUTE:-/}", port: 3000, check: /health }
+`;
+
 /** A version whose app passes its health check, and responds with 500 to everything else. */
 export const FAILING_COMMAND = `node -e 'require("http").createServer((q, r) => r.writeHead(q.url === "/health" ? 200 : 500).end()).listen(3000)'`;
 
-/** An app with web nodes, workers, a database and a migration, and a terminal in its directory. */
+/** An app and a terminal in its directory. By default, it has web nodes, workers, a database and a migration. */
 export class SwarmApp {
   readonly name: string;
   readonly #terminal: Terminal;
   readonly #machines: SwarmMachines;
   #variables: Record<string, string> = { VERSION: '1', NODES: '2', TOKEN: 'first-token' };
 
-  static async open(stage: Stage, machines: SwarmMachines): Promise<SwarmApp> {
+  static async open(stage: Stage, machines: SwarmMachines, composeFile = COMPOSE_FILE): Promise<SwarmApp> {
     const name = `swarm${randomLetters()}`;
     const dockerConfig = await stage.directory();
     await symlink(dirname(await dockerTool('docker-compose')), join(dockerConfig, 'cli-plugins'));
@@ -74,7 +82,7 @@ export class SwarmApp {
       PATH: [machines.bin, outerEnvironment()['PATH'], dirname(await dockerCommand())].join(delimiter),
     });
     const app = new SwarmApp(name, terminal, machines);
-    for (const [file, text] of Object.entries({ ...DOCKERFILES, 'compose.yaml': COMPOSE_FILE }))
+    for (const [file, text] of Object.entries({ ...DOCKERFILES, 'compose.yaml': composeFile }))
       await app.write(file, text);
     await app.set({});
     return app;
@@ -181,6 +189,19 @@ export async function respondingAt({ url }: Machine): Promise<string[]> {
     return response.status === 200 ? response.json<{ host: string }>().host : `status ${response.status}`;
   };
   return [...new Set(await Promise.all(Array.from({ length: 16 }, ask)))].sort();
+}
+
+/** Waits until exactly the web nodes of an overview respond at each machine. */
+export async function expectAllServing(machines: readonly Machine[], overview: SwarmOverview): Promise<void> {
+  const nodes = overview
+    .nodes('web')
+    .map(({ node }) => node)
+    .sort();
+  for (const machine of machines) {
+    await until(`${nodes} at ${machine.name}`, () => respondingAt(machine), {
+      accept: (seen) => `${seen}` === `${nodes}`,
+    });
+  }
 }
 
 /** The serial number of the certificate that a machine serves. */

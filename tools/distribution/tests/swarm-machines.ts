@@ -116,6 +116,12 @@ export class SwarmMachines {
   }
 }
 
+export async function formSwarm(manager: Machine, worker: Machine): Promise<void> {
+  // A host counts as down after three missed heartbeats, which a busy machine delays.
+  await manager.docker('swarm', 'init', '--dispatcher-heartbeat', '30s');
+  await joinSwarm(manager, worker);
+}
+
 export async function joinSwarm(manager: Machine, worker: Machine): Promise<void> {
   const token = await manager.docker('swarm', 'join-token', '--quiet', 'worker');
   await worker.docker('swarm', 'join', '--token', token, `${await manager.address()}:2377`);
