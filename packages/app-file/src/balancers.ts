@@ -23,6 +23,7 @@ import {
 } from '@rollcall/deploy';
 import {
   choosePorts,
+  dashboardPort,
   firstBalancerPorts,
   type ImageHost,
   multiHostRules,
@@ -86,7 +87,8 @@ export async function balancerSpecs(
   const found = regularBalancers(containers);
   try {
     if (servesDns(env)) await requireDnsPort(first.bind, userOf);
-    const ports = await choosePorts(keys.balancers ?? 1, first, found, userOf);
+    const stats = keys.stats ?? (await dashboardPort({ name, all }, statsAddress(first), userOf));
+    const ports = await choosePorts(keys.balancers ?? 1, { ...first, stats }, found, userOf);
     return withConnectivity(
       ports.map((each) => ({ image, env, published: each, ...volumes })),
       name,

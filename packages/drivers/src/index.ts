@@ -51,6 +51,7 @@ export {
   type PortOptions,
   requireDnsPort,
 } from './ports/balancer-ports.ts';
+export { dashboardPort } from './ports/dashboard-port.ts';
 export { usableBind } from './ports/dual-stack.ts';
 export { portUser } from './ports/port-user.ts';
 export type { SwarmSettings } from './swarm/model.ts';

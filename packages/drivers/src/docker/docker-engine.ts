@@ -36,12 +36,13 @@ import {
 import { nameHolderOptions, portHolderOptions } from './balancer-ports.ts';
 import { type ContainerDefaults, readContainerDefaults } from './container-defaults.ts';
 import { containerOptions } from './container-options.ts';
+import { createNetwork } from './create-network.ts';
 import { DockerHostFiles } from './docker-host-files.ts';
 import { DockerImageStore } from './docker-image-store.ts';
 import { containerLog, logLines, timedStdout } from './docker-logs.ts';
 import { DockerProcesses } from './docker-processes.ts';
 import { DockerVolumeStore } from './docker-volume-store.ts';
-import { asNetwork, endpointOptions, networkOptions } from './endpoints.ts';
+import { asNetwork, endpointOptions } from './endpoints.ts';
 import { engineError, isNotRunning } from './engine-error.ts';
 import { readHostIpv6 } from './host-ipv6.ts';
 import { asContainer, asHealth, asLife, disposableVolumes } from './inspection.ts';
@@ -139,8 +140,7 @@ export class DockerEngine extends DockerImageStore implements Engine {
     labels: Readonly<Record<string, string>>,
     definition: NetworkDefinition = {},
   ): Promise<void> {
-    const options = { Name: name, CheckDuplicate: true, Labels: labels, ...networkOptions(definition) };
-    await this.ask(`create the network ${name}`, this.docker.createNetwork(options));
+    await this.ask(`create the network ${name}`, createNetwork(this.docker, name, labels, definition));
   }
 
   async removeNetwork(id: string): Promise<void> {

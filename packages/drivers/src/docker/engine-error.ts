@@ -31,6 +31,13 @@ export function engineError(host: string, what: string, error: unknown): CliErro
       cause: error,
     });
   }
+  if (isOutOfSubnets(words)) {
+    return new CliError('ENGINE_FAILED', `the engine could not ${what}: ${words}`, {
+      advice:
+        "Remove unused networks, or add a range to `default-address-pools` in the engine's daemon.json.",
+      cause: error,
+    });
+  }
   // The host had the address when the balancer was created, and has since moved to another network.
   const advice = /cannot assign requested address/i.test(words)
     ? msg`The host does not have that address. Choose another with ${suggest('up --bind ADDRESS')} or \`--stats-bind ADDRESS\`.`
@@ -41,6 +48,11 @@ export function engineError(host: string, what: string, error: unknown): CliErro
 /** Whether a message of Docker, Podman or the kernel reports a port that is in use. */
 export function isPortTaken(message: string): boolean {
   return /port is already allocated|address already in use|bind.*failed|proxy already running/i.test(message);
+}
+
+/** Whether Docker's address pools are used up. Version 27 changed the message. */
+export function isOutOfSubnets(message: string): boolean {
+  return /non-overlapping IPv4 address pool|pools have been fully subnetted/i.test(message);
 }
 
 /** Podman reports these causes if a container exits before or during an exec. */

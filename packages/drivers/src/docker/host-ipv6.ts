@@ -1,37 +1,17 @@
 /** Reads the IPv6 configuration of an engine's host, which the Engine API does not report. */
 
-import { type HostIpv6, TEMPORARY_LABEL } from '@rollcall/deploy';
+import type { HostIpv6 } from '@rollcall/deploy';
 import type { Docker } from '@rollcall/docker';
+import { runInHostNetwork } from './host-script.ts';
 
 /** A kernel without IPv6 has none of these files. */
 const SCRIPT = '$0 grep -sH . /proc/net/if_inet6 /proc/net/ipv6_route /proc/sys/net/ipv6/conf/*/accept_ra';
-const BUSYBOX = '/opt/rollcall/bin/busybox';
 /** `RTF_DEFAULT` in linux/ipv6_route.h: the kernel learned this default route from a router advertisement. */
 const ADVERTISED = 0x1_0000;
 
 /** @param imageId an image with Rollcall's runtime */
 export async function readHostIpv6(docker: Docker, imageId: string): Promise<HostIpv6> {
-  const container = await docker.createContainer({
-    Image: imageId,
-    Entrypoint: [BUSYBOX, 'sh', '-c', SCRIPT, BUSYBOX],
-    Labels: { [TEMPORARY_LABEL]: 'true' },
-    // With a terminal, the log has no frames.
-    Tty: true,
-    HostConfig: {
-      NetworkMode: 'host',
-      // An engine with userns-remap rejects the host's network otherwise.
-      UsernsMode: 'host',
-      CapDrop: ['ALL'],
-      LogConfig: { Type: 'json-file', Config: {} },
-    },
-  });
-  try {
-    await container.start();
-    await container.wait();
-    return parseHostIpv6(String(await container.logs({ stdout: true })));
-  } finally {
-    await container.remove({ force: true, v: true });
-  }
+  return parseHostIpv6((await runInHostNetwork(docker, imageId, SCRIPT)).output);
 }
 
 /** Parses lines of the form `PATH:LINE`. */

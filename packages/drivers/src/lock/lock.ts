@@ -13,6 +13,7 @@ import {
 import { statusOf } from '@rollcall/docker';
 import { type Holder, hasExited, parseHolder, thisProcess } from './holder.ts';
 
+const NAME_PREFIX = 'rollcall.lock.';
 const HEARTBEAT_FILE = '/pulse';
 
 export interface LockTimes {
@@ -52,7 +53,7 @@ export class ClusterLock {
   /** Waits until the lock is free, and reports who holds it in the meantime. */
   static async take(engine: Engine, cluster: string, options: LockOptions): Promise<ClusterLock> {
     const { command, progress, signal, times = TIMES, clock = systemClock } = options;
-    const name = `rollcall.lock.${cluster}`;
+    const name = `${NAME_PREFIX}${cluster}`;
     const labels = { [LOCK_LABEL]: JSON.stringify(thisProcess(command)) };
     const heartbeat = new HeartbeatWatch(engine, times.silenceMs, clock);
     const attempt = async (): Promise<ClusterLock | undefined> => {
@@ -107,6 +108,11 @@ export class ClusterLock {
       });
     }
   }
+}
+
+/** The clusters that a command is changing. */
+export function lockedClusters(all: readonly EngineContainer[]): string[] {
+  return all.flatMap(({ name }) => (name.startsWith(NAME_PREFIX) ? [name.slice(NAME_PREFIX.length)] : []));
 }
 
 /** Measures on the local clock how long the holder of a lock has been silent. */
