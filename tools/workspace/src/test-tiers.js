@@ -31,15 +31,10 @@ export const SLOW = testFiles({
     'swarm-deploy',
     'getting-started',
     'compose-deploy',
-    'containerd-store',
     'differential',
-    'prune',
-    'django-example',
     'protection',
   ],
   'packages/cli': ['cli', 'rollback', 'upgrade', 'port-holders', 'long-jobs'],
-  'tools/bench': ['quick'],
-  'tools/lab': ['lab'],
   'tools/churn': ['churn'],
 });
 
