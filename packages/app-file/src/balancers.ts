@@ -22,13 +22,13 @@ import {
   volumeSource,
 } from '@rollcall/deploy';
 import {
+  balancerPortUser,
   choosePorts,
   dashboardPort,
   firstBalancerPorts,
   type ImageHost,
   multiHostRules,
   obtainImage,
-  portUser,
   requireAddresses,
   requireDnsPort,
   requireNodeImage,
@@ -82,7 +82,7 @@ export async function balancerSpecs(
     app,
     tcpPortsOf(others).filter((port) => published.includes(port)),
   );
-  const userOf = portUser(engine, all, name);
+  const userOf = balancerPortUser(first, { name, engine, all });
   const volumes = mountedVolumes(keys['balancer-volume'] ?? [], project);
   const found = regularBalancers(containers);
   try {

@@ -19,7 +19,14 @@ export async function openContext(
   signal: AbortSignal = new AbortController().signal,
 ): Promise<DriverContext> {
   const nothing = async () => undefined;
-  const session = { progress, signal, clock: systemClock, unlock: nothing, relock: nothing };
+  const session = {
+    progress,
+    signal,
+    clock: systemClock,
+    unlock: nothing,
+    relock: nothing,
+    lockServer: <T>(action: () => Promise<T>) => action(),
+  };
   const driver = new DockerDriver(await connect(), cluster, session);
   return createContext(driver, await driver.read(), session, { 'ready-limit': 600, watch: 0 });
 }

@@ -16,6 +16,8 @@ export interface Session {
   /** Lets other commands change the cluster. With `isFinal`, the change is complete, and no `relock` follows. */
   readonly unlock: (options?: { readonly isFinal: boolean }) => Promise<void>;
   readonly relock: () => Promise<void>;
+  /** Runs a short action that changes what a server's apps share, one command at a time. It is not reentrant. */
+  readonly lockServer: <T>(action: () => Promise<T>) => Promise<T>;
 }
 
 /** Connects the wait for a service with the changes of other services. */
@@ -60,7 +62,7 @@ export interface RolloutOptions {
 export function createContext<Driver>(
   driver: Driver,
   cluster: Cluster,
-  { progress, signal, clock, unlock, relock }: Session,
+  { progress, signal, clock, unlock, relock, lockServer }: Session,
   options: RolloutOptions = {},
 ): DeployContext & { readonly driver: Driver } {
   const { 'ready-limit': readyLimit = READY_TIMEOUT_SECONDS, watch = WATCH_SECONDS } = options;
@@ -74,6 +76,7 @@ export function createContext<Driver>(
     clock,
     unlock,
     relock,
+    lockServer,
     secrets: new Map(),
     readyTimeoutMs: readyLimit * 1000,
     watchMs: watch * 1000,

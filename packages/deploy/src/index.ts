@@ -87,6 +87,10 @@ export { execute, runSteps } from './execute/execute.ts';
 export { holderModel } from './execute/holders.ts';
 export { appSidecars } from './execute/networks.ts';
 export type { StepContext } from './execute/step-context.ts';
+export { readHosts } from './gateway/entry.ts';
+export { readHostTables, sharedAddresses } from './gateway/read.ts';
+export type { GatewayRuntime } from './gateway/runtime.ts';
+export { shareablePorts } from './gateway/site.ts';
 export { all, type Clock, poll, systemClock, type Waiting, within } from './model/async.ts';
 export { type Build, buildText, isCurrent, isNewer } from './model/build.ts';
 export { closest, didYouMean } from './model/closest.ts';
@@ -129,6 +133,17 @@ export type { EngineContainer } from './model/engine-container.ts';
 export { CliError, type CliErrorCode, CommandExit, EXIT, Interruption } from './model/errors.ts';
 export { type ContainerHook, type ExtraSettings, restartPolicyOf } from './model/extra-settings.ts';
 export {
+  type FoundGateway,
+  findGateways,
+  GATEWAY_PROGRAM,
+  type GatewayPart,
+  type GatewaySite,
+  gatewayLabels,
+  gatewaysOf,
+  gatewayVolume,
+  lendsPorts,
+} from './model/gateway.ts';
+export {
   commandOf,
   ENTRYPOINT_LABEL,
   entrypointOf,
@@ -150,6 +165,7 @@ export {
   isAuxiliary,
   LOCK_LABEL,
   leavingContainers,
+  lockName,
   plainContainers,
   sharedLabels,
   specInLabels,
@@ -169,6 +185,7 @@ export {
 } from './model/message.ts';
 export {
   CERTIFICATE_STORE,
+  GATEWAY_DIRECTORY,
   HOLDER_SOCKETS,
   isAnonymous,
   isBelow,
@@ -195,6 +212,7 @@ export {
 export { balancerName, CLUSTER_NAME_SYNTAX, isClusterName, STAND_IN } from './model/names.ts';
 export type { NetworkDefinition, ServiceNetwork } from './model/network-settings.ts';
 export {
+  addressesOverlap,
   bindText,
   boundAddresses,
   DUAL_STACK,
@@ -260,12 +278,11 @@ export {
 export type { Batch } from './plan/batches.ts';
 export { type Change, isDeployed, otherChange, type ServiceChange, serviceChanges } from './plan/changes.ts';
 export { type CheckedPlan, checkedPlan } from './plan/checked-plan.ts';
-export type { DesiredApp, ReleaseRecord } from './plan/desired.ts';
+export type { DesiredApp, ReleaseRecord, Teardown } from './plan/desired.ts';
 export { replacement } from './plan/replacement.ts';
 export type { Scheduler } from './plan/scheduler.ts';
 export { announced, call, type Operation, type Step } from './plan/steps.ts';
 export { rejectHandovers, routeHolders } from './plan/succession.ts';
-export type { Teardown } from './plan/teardown.ts';
 export {
   containersOf,
   isSameService,

@@ -40,7 +40,7 @@ export {
   wrap,
 } from './images/wrap/node-image.ts';
 export { thisProcess } from './lock/holder.ts';
-export { ClusterLock } from './lock/lock.ts';
+export { ClusterLock, WHOLE_SERVER } from './lock/lock.ts';
 export { type DriverKeys, multiHostRules, openDriver } from './open-driver.ts';
 export { requireAddresses } from './ports/address.ts';
 export {
@@ -53,7 +53,7 @@ export {
 } from './ports/balancer-ports.ts';
 export { dashboardPort } from './ports/dashboard-port.ts';
 export { usableBind } from './ports/dual-stack.ts';
-export { portUser } from './ports/port-user.ts';
+export { balancerPortUser, portUser } from './ports/port-user.ts';
 export type { SwarmSettings } from './swarm/model.ts';
 export { fitsInSecrets } from './swarm/mounted-files.ts';
 export { VERSION } from './version.ts';

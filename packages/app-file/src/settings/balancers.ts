@@ -14,12 +14,12 @@ import {
   withIpv6Network,
 } from '@rollcall/deploy';
 import {
+  balancerPortUser,
   choosePorts,
   DEFERRED_IMAGE,
   firstBalancerPorts,
   type ImageHost,
   type PortOptions,
-  portUser,
   requireAddresses,
   requireDnsPort,
   requireNodeImage,
@@ -69,7 +69,7 @@ export async function desiredBalancers(
     ? await usableBind(options.bind, imageId, { name, engine }, host.progress)
     : options.bind;
   const first = firstBalancerPorts({ ...options, bind }, routes, found, allRoutes);
-  const userOf = portUser(engine, all, name);
+  const userOf = balancerPortUser(first, { name, engine, all });
   if (servesDns(env)) await requireDnsPort(first.bind, userOf);
   const ports = await choosePorts(options.balancers ?? (found.length || 1), first, found, userOf);
   const specs = ports.map((published) => ({ image, env, published, ...volumes }));

@@ -33,6 +33,7 @@ import type { CommandHost } from './parser/command.ts';
 export interface FileDeployOptions extends ChangeOptions {
   readonly cluster: string | undefined;
   readonly rebuild: boolean;
+  readonly 'take-host': readonly string[] | undefined;
 }
 
 export async function deployFile(
@@ -95,7 +96,7 @@ export async function deployFile(
   const intend = async (images: PreparedImages['byService']): Promise<Intent> => {
     const desired = await desiredApp(loaded, images, state, options, host);
     return {
-      desired,
+      desired: { ...desired, takesHosts: options['take-host'] },
       others: desired.others,
       risks: async (plan) => [...(await deployRisks(loaded, plan, images, state, options)), ...data.risks],
     };

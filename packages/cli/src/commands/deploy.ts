@@ -19,6 +19,7 @@ import {
   type Workload,
 } from '@rollcall/deploy';
 import { nodeImage, warnIfUpgradeDue } from '@rollcall/drivers';
+import { parseRoute } from '@rollcall/membership';
 import { change } from './change.ts';
 import { guardAt } from './confirm.ts';
 import { deployComposed } from './deploy-compose.ts';
@@ -56,6 +57,14 @@ const options = {
   rebuild: flag({
     description: "Build the file's images without a cache, even if their inputs are unchanged",
   }),
+  'take-host': list(
+    single({
+      description: 'Move a host name to this app from another one on the server',
+      placeholder: 'HOST',
+      allowed: 'a host name without a path, *.HOST, or /',
+      read: (text) => /^(?:\/|[^/:@]+)$/.exec(parseRoute(text) ?? '')?.[0],
+    }),
+  ),
   'dry-run': dryRun,
   yes,
   compose: flag({ description: 'Deploy to a project that `docker compose up` has started' }),
@@ -181,6 +190,11 @@ function rejectConflictingOptions(values: ValuesOf<typeof options>): void {
       '--rebuild cannot be used with an IMAGE or --compose; build that image first',
     );
   }
+  if (values['take-host'] && (compose || values.image !== undefined))
+    throw new CliError(
+      'USAGE',
+      '--take-host cannot be used with an IMAGE or --compose, which keep the routes',
+    );
   if (compose && service !== undefined) {
     throw new CliError('USAGE', `--service cannot be used with --compose; write \`--compose ${service}\``);
   }

@@ -3,6 +3,7 @@ import type { ContainerState, DesiredContainer, Environment, HostPort } from '..
 import type { Endpoint } from '../model/endpoints.ts';
 import type { EngineContainer } from '../model/engine-container.ts';
 import type { ContainerHook } from '../model/extra-settings.ts';
+import type { GatewayPart } from '../model/gateway.ts';
 import type { Mount } from '../model/mounts.ts';
 import type { DesiredName } from '../model/name-holders.ts';
 import type { NetworkDefinition } from '../model/network-settings.ts';
@@ -167,6 +168,8 @@ export interface Engine extends ImageStore {
   createPortHolder(cluster: string, port: HostPort, balancer: DesiredContainer): Promise<string>;
   /** The same for a name holder, in the first of its networks. */
   createNameHolder(cluster: string, name: DesiredName, balancer: DesiredContainer): Promise<string>;
+  /** The same for a gateway or one of its links. */
+  createGatewayPart(cluster: string, part: GatewayPart, balancer: DesiredContainer): Promise<string>;
   putFile(id: string, file: FileForContainer): Promise<void>;
   /** The size of a file in bytes, which costs far less than reading it; undefined as for `readFile`. */
   fileSize(id: string, path: string): Promise<number | undefined>;

@@ -1,10 +1,14 @@
 /** Starts and removes the port holders and the name holders of a cluster. */
 
+import type { Cluster } from '../cluster/cluster.ts';
 import type { DeployContext } from '../context.ts';
+import { exclusively } from '../gateway/operations.ts';
+import { sharedAddresses } from '../gateway/read.ts';
 import { all } from '../model/async.ts';
 import { type DesiredContainer, type FoundContainer, type HostPort, portsOf } from '../model/container.ts';
 import type { EngineContainer } from '../model/engine-container.ts';
 import { CliError } from '../model/errors.ts';
+import { lendsPorts } from '../model/gateway.ts';
 import { msg, suggest } from '../model/message.ts';
 import {
   type DesiredName,
@@ -16,8 +20,9 @@ import {
 import { STAND_IN } from '../model/names.ts';
 import { newestBalancer } from '../model/nodes.ts';
 import { addressOf, type PortHolder, portHolders } from '../model/port-holders.ts';
+import { startPortHolder } from './start-holder.ts';
 
-type Context = Pick<DeployContext, 'name' | 'engine' | 'read'>;
+type Context = Pick<DeployContext, 'name' | 'engine' | 'read' | 'lockServer'>;
 
 /**
  * Plans the holders for a balancer that is about to start. Holders that have one of its ports in any other way are removed.
@@ -42,33 +47,41 @@ export async function openPorts(id: string, context: Context): Promise<void> {
   const balancer = cluster.containers.find((each) => each.id === id);
   if (!balancer?.spec) return;
   const { node, role, spec, imageId } = balancer;
-  const { remove, create } = planHolders(balancer, portHolders(name, cluster.all), cluster.all);
+  const closedPorts = await unshared(balancer.closedPorts ?? [], cluster);
+  const { remove, create } = planHolders(
+    { ...balancer, closedPorts },
+    portHolders(name, cluster.all),
+    cluster.all,
+  );
   await all(remove, (holder) => engine.remove(holder.id));
-  await all(create, async (port) => {
-    const holder = await engine.createPortHolder(name, port, { node, role, spec, imageId });
-    try {
-      // The IPv6 network, through which IPv6 clients keep their addresses.
-      for (const network of spec.networks ?? []) await engine.connect(network, holder);
-      await engine.start(holder);
-    } catch (error) {
-      await engine.remove(holder);
-      throw error;
-    }
-  });
+  await all(create, (port) => startPortHolder(port, { node, role, spec, imageId }, context));
 }
 
 /** Removes the holders whose ports no balancer has any more. */
-export async function removeUnusedHolders({ name, engine, read }: Context): Promise<void> {
-  const cluster = await read();
+export async function removeUnusedHolders(context: Context): Promise<void> {
+  const cluster = await context.read();
   const used = cluster.containers.flatMap(({ heldPorts = [] }) => heldPorts.map(addressOf));
-  const unused = portHolders(name, cluster.all).filter((holder) => !used.includes(addressOf(holder)));
-  await all(unused, ({ id }) => engine.remove(id));
+  const unused = portHolders(cluster.name, cluster.all).filter((holder) => !used.includes(addressOf(holder)));
+  await removePortHolders(unused, { ...context, ...cluster });
 }
 
 /** For a cluster whose balancers are gone. */
-export async function removeAllHolders({ name, engine, read }: Context): Promise<void> {
-  const cluster = await read();
-  await all([...portHolders(name, cluster.all), ...nameHolders(cluster)], ({ id }) => engine.remove(id));
+export async function removeAllHolders(context: Context): Promise<void> {
+  const cluster = await context.read();
+  await removePortHolders(portHolders(cluster.name, cluster.all), { ...context, ...cluster });
+  await all(nameHolders(cluster), ({ id }) => context.engine.remove(id));
+}
+
+/** Keeps those that a gateway uses. Without the lock, it could miss one that another app has just added. */
+async function removePortHolders(holders: readonly PortHolder[], context: Context & Cluster): Promise<void> {
+  const remove = async (cluster: Cluster) =>
+    all(await unshared(holders, cluster), ({ id }) => cluster.engine.remove(id));
+  await (holders.length > 0 && lendsPorts(context) ? exclusively(context, remove) : remove(context));
+}
+
+async function unshared<Port extends HostPort>(ports: readonly Port[], cluster: Cluster): Promise<Port[]> {
+  const shared = ports.length > 0 ? await sharedAddresses(cluster) : [];
+  return ports.filter((port) => !shared.includes(addressOf(port)));
 }
 
 /** The balancer whose image new name holders run. @throws CliError `IMAGE_UNFIT`, `NODE_DOWN` */

@@ -17,6 +17,8 @@ const EXIT_CODES = {
   SECRET_ABSENT: EXIT.failed,
   NAME_TAKEN: EXIT.failed,
   PORT_TAKEN: EXIT.failed,
+  HOST_TAKEN: EXIT.failed,
+  GATEWAY_FAILED: EXIT.failed,
   CLUSTER_ABSENT: EXIT.failed,
   MADE_BY_COMPOSE: EXIT.failed,
   COMPOSE_ABSENT: EXIT.failed,

@@ -2,6 +2,7 @@ import * as v from 'valibot';
 import type { DesiredContainer, FoundContainer, Spec } from './container.ts';
 import type { EngineContainer } from './engine-container.ts';
 import { extraSettings } from './extra-settings.ts';
+import { gatewaysOf } from './gateway.ts';
 import { byNumber } from './names.ts';
 import { addressOf, HELD_PORTS_LABEL, parseAddresses, portHolders } from './port-holders.ts';
 import { runSettingsEntries } from './run-settings.ts';
@@ -9,6 +10,7 @@ import { runSettingsEntries } from './run-settings.ts';
 export const CLUSTER_LABEL = 'rollcall.cluster';
 /** The label of a lock container. It identifies the holder, as JSON. */
 export const LOCK_LABEL = 'rollcall.lock';
+export const lockName = (cluster: string) => `rollcall.lock.${cluster}`;
 /** The label of the container that marks an unfinished deploy or rollback. */
 export const PENDING_LABEL = 'rollcall.pending';
 /** The label of a container that only gives access to files. A killed command may leave one behind. */
@@ -200,7 +202,8 @@ function heldPorts(
   all: readonly EngineContainer[],
 ): Pick<FoundContainer, 'heldPorts' | 'closedPorts'> {
   const heldPorts = parseAddresses(label);
-  const open = portHolders(cluster, all).filter(({ state }) => state === 'running');
+  const owners = [cluster, ...gatewaysOf({ name: cluster, all }).map(({ site }) => site.owner)];
+  const open = owners.flatMap((owner) => portHolders(owner, all)).filter(({ state }) => state === 'running');
   const closedPorts = heldPorts.filter((port) => !open.map(addressOf).includes(addressOf(port)));
   return { heldPorts, ...(closedPorts.length > 0 && { closedPorts }) };
 }

@@ -21,6 +21,8 @@ export const CERTIFICATE_STORE = '/var/lib/rollcall';
 export const CUSTOM_CERTIFICATES = '/etc/rollcall/certificates';
 /** Port holders and balancers share a volume here. */
 export const HOLDER_SOCKETS = '/var/lib/rollcall-ports';
+/** A gateway and its links share a volume here. */
+export const GATEWAY_DIRECTORY = '/var/lib/rollcall-gateway';
 
 /** Anonymous volumes at these paths hold Rollcall's own files when the root file system is read-only. */
 const RUNTIME_PATHS = [KEY_DIRECTORY, SECRETS_DIRECTORY];
@@ -32,7 +34,7 @@ export function isAnonymous({ type, source }: Mount): boolean {
 
 /** Whether the volume is Rollcall's own, and so is removed with the last container that has it. */
 export function isRuntimeVolume(mount: Mount): boolean {
-  if (mount.type === 'volume' && mount.path === HOLDER_SOCKETS) return true;
+  if (mount.type === 'volume' && [HOLDER_SOCKETS, GATEWAY_DIRECTORY].includes(mount.path)) return true;
   return isAnonymous(mount) && RUNTIME_PATHS.includes(mount.path);
 }
 

@@ -39,6 +39,11 @@ export function boundAddresses(bind: string): string[] {
   return bind === DUAL_STACK ? ['0.0.0.0', '::'] : [bind];
 }
 
+/** Whether a port cannot be published on both addresses. */
+export function addressesOverlap(one: string, other: string): boolean {
+  return one === other || ['0.0.0.0', '::', DUAL_STACK].some((every) => every === one || every === other);
+}
+
 /** Parses an IP address, or `all`. */
 export function parseBind(text: string): string | undefined {
   return text.trim().toLowerCase() === DUAL_STACK ? DUAL_STACK : parseAddress(text);

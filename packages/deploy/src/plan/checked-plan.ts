@@ -2,6 +2,7 @@ import { allContainers, type Cluster } from '../cluster/cluster.ts';
 import { collectSecrets, type SecretTexts } from '../cluster/secrets.ts';
 import type { DriverContext } from '../driver.ts';
 import { requireOwnNetwork } from '../execute/networks.ts';
+import { withoutSharedHttp3 } from '../gateway/limits.ts';
 import { containerName, type DesiredContainer } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
 import { CLUSTER_LABEL } from '../model/labels.ts';
@@ -22,11 +23,11 @@ export interface CheckedPlan extends Plan {
 /**
  * Observes the cluster and plans. It changes nothing.
  *
- * @throws CliError `NAME_TAKEN`, `NETWORK_ABSENT`, `SECRET_ABSENT`, `USAGE`
+ * @throws CliError `HOST_TAKEN`, `NAME_TAKEN`, `PORT_TAKEN`, `NETWORK_ABSENT`, `SECRET_ABSENT`, `USAGE`
  */
 export async function checkedPlan(requested: DesiredApp, context: DriverContext): Promise<CheckedPlan> {
   const { engine, driver, watchMs } = context;
-  const desired = await withNameSupport(requested, context);
+  const desired = await withNameSupport(withoutSharedHttp3(requested, context), context);
   const [observed, scheduler] = await Promise.all([
     observe(desired, context),
     driver.scheduler?.(desired, context),

@@ -1,14 +1,16 @@
 import type { Cluster } from '../cluster/cluster.ts';
 import type { SecretTexts } from '../cluster/secrets.ts';
 import type { DeployContext } from '../context.ts';
+import type { EngineNetwork } from '../engine/engine.ts';
 import type { VolumeDefinition } from '../engine/volume-store.ts';
+import type { VolumeReport } from '../execute/teardown.ts';
 import type { DesiredContainer, FoundContainer } from '../model/container.ts';
 import type { Copy, DataPath } from '../model/copies.ts';
 import type { CliError } from '../model/errors.ts';
 import type { Progress } from '../model/progress.ts';
+import type { History } from '../releases/history.ts';
 import type { Change } from './changes.ts';
 import type { Step } from './steps.ts';
-import type { Teardown } from './teardown.ts';
 import type { DesiredTraffic } from './traffic.ts';
 import type { ServiceKey, Strategy, Workload } from './workload.ts';
 
@@ -45,6 +47,12 @@ export interface DesiredApp {
   readonly dataPaths?: readonly DataPath[];
   /** The services have name holders. `checkedPlan` sets this if the balancers support them. */
   readonly holdsNames?: true;
+  /** The host names that move to this app from others on the server. */
+  readonly takesHosts?: readonly string[] | undefined;
+  /** The app of which this is a preview. Its host names may be below that app's wildcards. */
+  readonly previewOf?: string | undefined;
+  /** `checkedPlan` has turned HTTP/3 off, because another app has the port. */
+  readonly losesHttp3?: true;
   readonly traffic?: DesiredTraffic;
   readonly drainedHost?: { readonly name: string; readonly isDrained: boolean };
   /** Removes the whole cluster, or the service in `obsolete`. */
@@ -52,6 +60,17 @@ export interface DesiredApp {
   /** The steps for containers that another program defines and creates, such as Compose. */
   readonly unmanaged?: readonly Step[];
   readonly record?: ReleaseRecord;
+}
+
+export interface Teardown {
+  readonly cluster: Cluster;
+  readonly history: History;
+  readonly networks: readonly EngineNetwork[];
+  /** Undefined for the whole cluster. */
+  readonly service: string | undefined;
+  readonly deletesVolumes: boolean;
+  /** Receives each volume of the removed containers, even after a failure. */
+  readonly report: VolumeReport;
 }
 
 /** Keeps the release history in step with the containers. */

@@ -5,6 +5,7 @@ import { halfReplaced } from '../cluster/overview/unfinished.ts';
 import type { DeployContext } from '../context.ts';
 import type { EngineNetwork } from '../engine/engine.ts';
 import { isStoodIn } from '../execute/in-place.ts';
+import { observeSharing, type Sharing } from '../gateway/observe.ts';
 import { all } from '../model/async.ts';
 import { type FoundContainer, isLive } from '../model/container.ts';
 import type { EngineContainer } from '../model/engine-container.ts';
@@ -41,6 +42,7 @@ export interface Observed {
   /** The first balancer's next image supports port holders. */
   readonly usesHolders: boolean;
   readonly nameHolders: readonly NameHolder[];
+  readonly sharing: Sharing;
 }
 
 export async function observe(desired: DesiredApp, context: DeployContext): Promise<Observed> {
@@ -56,6 +58,7 @@ export async function observe(desired: DesiredApp, context: DeployContext): Prom
     finishing,
     stoodIn,
     usesHolders,
+    sharing,
   ] = await Promise.all([
     withEqualImages(allContainers(context), [...balancers, ...workloads, ...sidecars], engine),
     finishedIds(plainContainers(context), engine),
@@ -66,6 +69,7 @@ export async function observe(desired: DesiredApp, context: DeployContext): Prom
     finishingWorkers(context),
     isStoodIn(context.containers, context),
     supportsHolders(desired, context),
+    observeSharing(desired, context),
   ]);
   return {
     containers: markLostPeers(markFinished(containers, finished), workloads),
@@ -80,6 +84,7 @@ export async function observe(desired: DesiredApp, context: DeployContext): Prom
     nameHolders: nameHolders(context),
     isStoodIn: stoodIn,
     usesHolders,
+    sharing,
   };
 }
 

@@ -10,6 +10,7 @@ import { planSidecars } from './balancers.ts';
 import { type Change, otherChange, planChanges } from './changes.ts';
 import type { DesiredApp } from './desired.ts';
 import { planFiles } from './files.ts';
+import { planGateway } from './gateway.ts';
 import { planNetworks, sharingNotes } from './networks.ts';
 import type { Observed } from './observe.ts';
 import type { Planning } from './planning.ts';
@@ -55,16 +56,23 @@ export function plan(
   const differing = planChanges(workloads, obsolete, containers, failedJobs);
   const changing = workloads.filter((each) => differing.some((change) => isSameService(change, each)));
   const notes = sharingNotes(changing, planning);
+  const services = planServices(differing, planning);
+  const gateway = planGateway(
+    planning,
+    changesIn(services).some(({ kind }) => kind === 'balancer'),
+  );
   const main = [
+    ...gateway.first,
     ...networks.first,
     ...(notes.length > 0 ? [{ changes: notes, operations: [] }] : []),
-    ...planServices(differing, planning),
+    ...services,
     ...planSidecars(sidecars, observed),
     ...planRestart(planning),
     ...planTraffic(traffic),
     ...unmanaged,
+    ...gateway.last,
   ];
-  if (teardown) return asPlan([planTeardown(teardown, main, scheduler)]);
+  if (teardown) return asPlan([planTeardown(teardown, main, planning)]);
 
   const changes = changesIn(main);
   return asPlan([

@@ -1,50 +1,32 @@
 /** Plans `rollcall down`. */
 
-import { allContainers, type Cluster } from '../cluster/cluster.ts';
+import { allContainers } from '../cluster/cluster.ts';
 import { clearPending } from '../cluster/pending.ts';
 import type { EngineNetwork } from '../engine/engine.ts';
 import { removeAllHolders } from '../execute/holders.ts';
 import { disconnectApps, removeUnusedNetwork } from '../execute/networks.ts';
-import {
-  removeAllCopies,
-  removeNetwork,
-  removeOneOffs,
-  settleVolumes,
-  type VolumeReport,
-} from '../execute/teardown.ts';
+import { removeAllCopies, removeNetwork, removeOneOffs, settleVolumes } from '../execute/teardown.ts';
+import { needsGateway } from '../gateway/decide.ts';
+import { leaveAllGateways } from '../gateway/operations.ts';
 import type { FoundContainer } from '../model/container.ts';
+import { lendsPorts } from '../model/gateway.ts';
 import { leavingContainers } from '../model/labels.ts';
 import { abbreviate, counted } from '../model/message.ts';
 import { DEFINITION_LABEL } from '../model/network-settings.ts';
+import { ipv6NetworkName } from '../model/networks.ts';
 import { oneOffContainers } from '../model/one-off.ts';
-import type { History } from '../releases/history.ts';
 import { writtenMounts } from '../risks/data.ts';
 import { externalVolumes, type KeptVolume, unusedVolumes } from '../volumes/unused.ts';
 import { otherChange } from './changes.ts';
+import type { Teardown } from './desired.ts';
+import { leavingChanges } from './gateway.ts';
+import type { Planning } from './planning.ts';
 import type { Scheduler } from './scheduler.ts';
 import { call, type Step } from './steps.ts';
 
-export interface Teardown {
-  readonly cluster: Cluster;
-  readonly history: History;
-  readonly networks: readonly EngineNetwork[];
-  /** Undefined for the whole cluster. */
-  readonly service: string | undefined;
-  readonly deletesVolumes: boolean;
-  /** Receives each volume of the removed containers, even after a failure. */
-  readonly report: VolumeReport;
-}
-
-/** Balancers stop first, so that requests in flight complete while the nodes still respond. Databases stop last. */
-const STOP_ORDER = ['balancer', 'backend', 'plain'] as const;
-
 /** @param serviceRemoval the steps that remove `teardown.service` */
-export function planTeardown(
-  teardown: Teardown,
-  serviceRemoval: readonly Step[],
-  scheduler: Scheduler | undefined,
-): Step {
-  const steps = teardown.service === undefined ? clusterRemoval(teardown, scheduler) : serviceRemoval;
+export function planTeardown(teardown: Teardown, serviceRemoval: readonly Step[], planning: Planning): Step {
+  const steps = teardown.service === undefined ? clusterRemoval(teardown, planning) : serviceRemoval;
   const doomed = teardown.deletesVolumes ? vacatedVolumes(teardown).map(({ source }) => source) : [];
   return {
     changes: [
@@ -74,11 +56,13 @@ export function vacatedVolumes(teardown: Teardown): KeptVolume[] {
 
 function clusterRemoval(
   { cluster, history, networks, deletesVolumes }: Teardown,
-  scheduler: Scheduler | undefined,
+  { scheduler, observed }: Planning,
 ): Step[] {
   const { first = [], last = [] } = scheduler?.teardown(!deletesVolumes) ?? {};
   const oneOffs = oneOffContainers(cluster.name, cluster.all).map(({ id, name }) => ({ id, node: name }));
   const containers = [...allContainers(cluster), ...leavingContainers(cluster)];
+  const { former } = observed.sharing;
+  const lends = former.some(({ site, table }) => site.owner === cluster.name && needsGateway(table, site));
   const releases = history.releases.length;
   return [
     ...first,
@@ -86,7 +70,15 @@ function clusterRemoval(
       changes: oneOffs.map(({ node }) => otherChange('remove', node, 'one-off container')),
       operations: [call('remove one-offs', (context) => removeOneOffs(oneOffs, context))],
     },
-    ...STOP_ORDER.map((role) => roleRemoval(role, containers, scheduler)),
+    // Balancers stop first, so that requests in flight complete while the nodes still respond. Databases stop last.
+    roleRemoval('balancer', containers, scheduler),
+    {
+      changes: leavingChanges(former, cluster.name),
+      operations: [call('leave gateway', (context) => leaveAllGateways(former, context))],
+      cleanup: [call('remove holders', removeAllHolders)],
+    },
+    roleRemoval('backend', containers, scheduler),
+    roleRemoval('plain', containers, scheduler),
     {
       changes: releases > 0 ? [otherChange('delete', 'history', counted(releases, 'release'))] : [],
       operations: [
@@ -97,15 +89,26 @@ function clusterRemoval(
     },
     ...last,
     // This comes last, because the next run finds an interrupted cluster by its network.
-    ...networks.map((network) => ({
-      changes: [otherChange('remove', network.name, 'network')],
-      operations: [
-        call('remove network', (context) =>
-          (DEFINITION_LABEL in network.labels ? removeUnusedNetwork : removeNetwork)(network, context),
-        ),
-      ],
-    })),
+    ...networks.map((network) => networkRemoval(network, cluster.name, lends)),
   ];
+}
+
+/** @param lends other apps use the cluster's port holders */
+function networkRemoval(network: EngineNetwork, cluster: string, lends: boolean): Step {
+  const hasHolders = [cluster, ipv6NetworkName(cluster)].includes(network.name);
+  const remove = DEFINITION_LABEL in network.labels ? removeUnusedNetwork : removeNetwork;
+  return {
+    changes: [
+      hasHolders && lends
+        ? otherChange('keep', network.name, 'network', 'the shared ports are published through it')
+        : otherChange('remove', network.name, 'network'),
+    ],
+    operations: [
+      call('remove network', async (context) => {
+        if (!(hasHolders && lendsPorts(await context.read()))) await remove(network, context);
+      }),
+    ],
+  };
 }
 
 function roleRemoval(
@@ -124,11 +127,7 @@ function roleRemoval(
         ? members.map(({ node }) => otherChange('remove', node, role))
         : [...services].map((service) => otherChange('remove', service, abbreviate(nodesOf(service)))),
     operations: [{ do: 'remove', containers: own, why: 'cluster removed', discardsLogs: true }],
-    cleanup: [
-      role === 'balancer'
-        ? call('remove holders', removeAllHolders)
-        : call('disconnect apps', (context) => disconnectApps(own, context)),
-    ],
+    cleanup: [call('disconnect apps', (context) => disconnectApps(own, context))],
   };
 }
 

@@ -24,6 +24,7 @@ export function planFor(
     isStoodIn: false,
     usesHolders: true,
     nameHolders: [],
+    sharing: { former: [] },
     ...more,
   };
   return plan(observed, desired, { watchMs });

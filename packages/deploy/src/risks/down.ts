@@ -1,7 +1,8 @@
 import { allContainers } from '../cluster/cluster.ts';
 import { abbreviate, counted } from '../model/message.ts';
 import { isAnonymous } from '../model/mounts.ts';
-import { removedBy, type Teardown, vacatedVolumes } from '../plan/teardown.ts';
+import type { Teardown } from '../plan/desired.ts';
+import { removedBy, vacatedVolumes } from '../plan/teardown.ts';
 import type { KeptVolume } from '../volumes/unused.ts';
 import { mountName } from './data.ts';
 import { type Risk, riskyChanges } from './risk.ts';

@@ -102,7 +102,7 @@ export function nameHolderOptions(cluster: string, name: DesiredName, log: LogCo
   };
 }
 
-function holderOptions(cluster: string, args: readonly string[], log: LogConfig) {
+export function holderOptions(cluster: string, args: readonly string[], log: LogConfig) {
   return {
     Entrypoint: ['/opt/rollcall/bin/hold-port', ...args],
     Cmd: [],

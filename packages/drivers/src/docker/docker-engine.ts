@@ -13,6 +13,7 @@ import {
   type EnginePlatform,
   type ExecResult,
   type FileForContainer,
+  type GatewayPart,
   type HostIpv6,
   type HostPort,
   type LogOptions,
@@ -44,6 +45,7 @@ import { DockerProcesses } from './docker-processes.ts';
 import { DockerVolumeStore } from './docker-volume-store.ts';
 import { asNetwork, endpointOptions } from './endpoints.ts';
 import { engineError, isNotRunning } from './engine-error.ts';
+import { gatewayPartOptions } from './gateway-options.ts';
 import { readHostIpv6 } from './host-ipv6.ts';
 import { asContainer, asHealth, asLife, disposableVolumes } from './inspection.ts';
 import { statPath } from './path-stat.ts';
@@ -209,6 +211,10 @@ export class DockerEngine extends DockerImageStore implements Engine {
 
   async createNameHolder(cluster: string, name: DesiredName, balancer: DesiredContainer): Promise<string> {
     return await this.#create(cluster, balancer, ({ log }) => nameHolderOptions(cluster, name, log));
+  }
+
+  async createGatewayPart(cluster: string, part: GatewayPart, balancer: DesiredContainer): Promise<string> {
+    return await this.#create(cluster, balancer, ({ log }) => gatewayPartOptions(part, log));
   }
 
   /** Creates a container from the image of `container`. */

@@ -4,6 +4,7 @@ import {
   type Engine,
   type EngineContainer,
   LOCK_LABEL,
+  lockName,
   msg,
   type Progress,
   poll,
@@ -13,7 +14,10 @@ import {
 import { statusOf } from '@rollcall/docker';
 import { type Holder, hasExited, parseHolder, thisProcess } from './holder.ts';
 
-const NAME_PREFIX = 'rollcall.lock.';
+const NAME_PREFIX = lockName('');
+/** Takes the place of a cluster's name in the lock for what all apps share. No cluster can have this name. */
+export const WHOLE_SERVER = '_server';
+
 const HEARTBEAT_FILE = '/pulse';
 
 export interface LockTimes {
@@ -53,7 +57,7 @@ export class ClusterLock {
   /** Waits until the lock is free, and reports who holds it in the meantime. */
   static async take(engine: Engine, cluster: string, options: LockOptions): Promise<ClusterLock> {
     const { command, progress, signal, times = TIMES, clock = systemClock } = options;
-    const name = `${NAME_PREFIX}${cluster}`;
+    const name = lockName(cluster);
     const labels = { [LOCK_LABEL]: JSON.stringify(thisProcess(command)) };
     const heartbeat = new HeartbeatWatch(engine, times.silenceMs, clock);
     const attempt = async (): Promise<ClusterLock | undefined> => {
@@ -112,7 +116,9 @@ export class ClusterLock {
 
 /** The clusters that a command is changing. */
 export function lockedClusters(all: readonly EngineContainer[]): string[] {
-  return all.flatMap(({ name }) => (name.startsWith(NAME_PREFIX) ? [name.slice(NAME_PREFIX.length)] : []));
+  return all
+    .flatMap(({ name }) => (name.startsWith(NAME_PREFIX) ? [name.slice(NAME_PREFIX.length)] : []))
+    .filter((name) => name !== WHOLE_SERVER);
 }
 
 /** Measures on the local clock how long the holder of a lock has been silent. */

@@ -1,14 +1,16 @@
 import { createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
+  addressesOverlap,
   boundAddresses,
   CLUSTER_LABEL,
+  type Cluster,
   clusterContainers,
-  DUAL_STACK,
   type Engine,
   type EngineContainer,
   type Published,
   portsOf,
+  shareablePorts,
 } from '@rollcall/deploy';
 import type { PortUser } from './balancer-ports.ts';
 
@@ -28,7 +30,7 @@ export function portUser(
 ): PortUser {
   return async (address, port) => {
     const user = all.find(({ published }) =>
-      published.some((each) => each.port === port && overlap(each.bind, address)),
+      published.some((each) => each.port === port && addressesOverlap(each.bind, address)),
     );
     if (user) return user.labels[CLUSTER_LABEL] === cluster ? undefined : `the container ${user.name}`;
     if (!isLocal || (await canListen(address, port))) return undefined;
@@ -40,8 +42,20 @@ export function portUser(
   };
 }
 
+/** Like `portUser`, but the web ports of a first balancer also count as free if a gateway can share them. */
+export function balancerPortUser(
+  first: Published,
+  cluster: Pick<Cluster, 'name' | 'engine' | 'all'>,
+): PortUser {
+  const userOf = portUser(cluster.engine, cluster.all, cluster.name);
+  const shareable = shareablePorts(first, cluster);
+  return async (address, port) => (shareable.includes(port) ? undefined : await userOf(address, port));
+}
+
 function holds(published: Published | undefined, address: string, port: number): boolean {
-  return published !== undefined && overlap(published.bind, address) && portsOf(published).includes(port);
+  return (
+    published !== undefined && addressesOverlap(published.bind, address) && portsOf(published).includes(port)
+  );
 }
 
 async function isFreeWithin(address: string, port: number, timeoutMs: number): Promise<boolean> {
@@ -51,12 +65,6 @@ async function isFreeWithin(address: string, port: number, timeoutMs: number): P
     if (await canListen(address, port)) return true;
   }
   return false;
-}
-
-const EVERY_ADDRESS = ['0.0.0.0', '::', DUAL_STACK];
-
-function overlap(one: string, other: string): boolean {
-  return one === other || EVERY_ADDRESS.includes(one) || EVERY_ADDRESS.includes(other);
 }
 
 async function canListen(bind: string, port: number): Promise<boolean> {

@@ -6,7 +6,7 @@ import type { Options, ValuesOf } from '../options/options.ts';
 /** The host, and the progress display that all layers share during one command. */
 export interface CommandHost
   extends Host,
-    Pick<Session, 'unlock' | 'relock'>,
+    Pick<Session, 'unlock' | 'relock' | 'lockServer'>,
     Pick<ImageHost, 'deferredImages'> {
   readonly progress: Progress;
   readonly clock: Clock;

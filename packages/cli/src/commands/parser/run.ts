@@ -9,7 +9,7 @@ import {
   type Text,
   within,
 } from '@rollcall/deploy';
-import { ClusterLock, cleanUpImages } from '@rollcall/drivers';
+import { ClusterLock, cleanUpImages, WHOLE_SERVER } from '@rollcall/drivers';
 import type { Host } from '../../host.ts';
 import { TerminalProgress } from '../../output/terminal-progress.ts';
 import { type CommandHost, commandName } from './command.ts';
@@ -41,11 +41,26 @@ export async function runCommand(
   const signal = AbortSignal.any([host.signal, lost.signal]);
   let place: [engine: Engine, cluster: string] | undefined;
   let held: ClusterLock | undefined;
+  const take = async (engine: Engine, name: string) => {
+    const taken = await ClusterLock.take(engine, name, {
+      command: commandName(command),
+      progress,
+      signal,
+      clock,
+    });
+    taken.lost.addEventListener('abort', () => lost.abort(taken.lost.reason), { once: true });
+    return taken;
+  };
   const relock = async () => {
-    if (!place || held) return;
-    held = await ClusterLock.take(...place, { command: commandName(command), progress, signal, clock });
-    const { lost: taken } = held;
-    taken.addEventListener('abort', () => lost.abort(taken.reason), { once: true });
+    if (place) held ??= await take(...place);
+  };
+  const lockServer: CommandHost['lockServer'] = async (action) => {
+    const taken = place && (await take(place[0], WHOLE_SERVER));
+    try {
+      return await action();
+    } finally {
+      await taken?.release();
+    }
   };
   const unlock: CommandHost['unlock'] = async (options) => {
     try {
@@ -63,7 +78,7 @@ export async function runCommand(
     await relock();
   };
   const deferredImages = isDry ? new Map<string, string>() : undefined;
-  const running = command.run(values, { ...host, signal, lock, unlock, relock, deferredImages });
+  const running = command.run(values, { ...host, signal, lock, unlock, relock, lockServer, deferredImages });
   try {
     await untilInterrupted(
       running,
@@ -83,7 +98,7 @@ export async function runCommand(
 function createCommandHost(
   host: Host,
   suggestions: Suggestions,
-): Omit<CommandHost, 'lock' | 'unlock' | 'relock'> {
+): Omit<CommandHost, 'lock' | 'unlock' | 'relock' | 'lockServer'> {
   const { stdout, stderr } = host;
   const render = (text: Text) => suggestions.render(text);
   // `value` is the result of `toJSON`, so a message is only recognizable in its parent.

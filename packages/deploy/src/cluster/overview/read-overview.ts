@@ -1,3 +1,4 @@
+import { gatewayProblems } from '../../gateway/problems.ts';
 import { type FoundContainer, isLive } from '../../model/container.ts';
 import { leavingContainers, plainContainers } from '../../model/labels.ts';
 import { msg, suggest } from '../../model/message.ts';
@@ -13,10 +14,11 @@ import { isLeftStopped, unfinishedProblems } from './unfinished.ts';
 import { isUntroubled } from './untroubled.ts';
 
 export async function readOverview(cluster: Cluster): Promise<Overview> {
-  const [nodes, plain, leaving] = await Promise.all([
+  const [nodes, plain, leaving, gateway] = await Promise.all([
     readNodes(cluster),
     Promise.all(plainContainers(cluster).map((each) => observe(cluster, each))),
     Promise.all(leavingContainers(cluster).map((each) => observeLeaving(cluster, each))),
+    gatewayProblems(cluster),
   ]);
   const problems = [...plain, ...leaving].flatMap(({ container: { node }, problem }) =>
     problem === undefined ? [] : [{ node, problem }],
@@ -28,6 +30,7 @@ export async function readOverview(cluster: Cluster): Promise<Overview> {
     problems: [
       ...secondWriterProblems(cluster),
       ...unfinishedProblems(cluster),
+      ...gateway,
       ...nameProblems(cluster),
       ...nodes.problems,
       ...problems,

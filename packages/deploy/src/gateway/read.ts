@@ -1,0 +1,28 @@
+import type { Cluster } from '../cluster/cluster.ts';
+import { all } from '../model/async.ts';
+import { type FoundGateway, findGateways, gatewaysOf } from '../model/gateway.ts';
+import { addressOf } from '../model/port-holders.ts';
+import { runtimeOf } from './containers.ts';
+import { type HostTable, parseTable, tablePorts } from './table.ts';
+
+export interface GatewayState extends FoundGateway {
+  readonly table: HostTable;
+}
+
+export async function withTable(
+  gateway: FoundGateway,
+  cluster: Pick<Cluster, 'engine'>,
+): Promise<GatewayState> {
+  return { ...gateway, table: parseTable(await runtimeOf(cluster).readTable(gateway, cluster)) };
+}
+
+/** Reads all gateways of an engine. */
+export async function readHostTables(cluster: Pick<Cluster, 'engine' | 'all'>): Promise<GatewayState[]> {
+  return await all(findGateways(cluster.all), (each) => withTable(each, cluster));
+}
+
+/** The addresses of the ports for which an app must neither create nor remove holders, as of its snapshot. */
+export async function sharedAddresses(cluster: Pick<Cluster, 'name' | 'engine' | 'all'>): Promise<string[]> {
+  const gateways = await all(gatewaysOf(cluster), (each) => withTable(each, cluster));
+  return gateways.flatMap(({ table, site }) => tablePorts(table, site).map(addressOf));
+}

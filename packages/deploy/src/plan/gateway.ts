@@ -1,0 +1,144 @@
+/** Plans an app's place behind the gateway. */
+import { isDeepStrictEqual } from 'node:util';
+import { removeUnusedHolders } from '../execute/holders.ts';
+import { decideTables, needsGateway, type Tables } from '../gateway/decide.ts';
+import { requireUnlent } from '../gateway/limits.ts';
+import type { SharedPorts } from '../gateway/observe.ts';
+import { leaveGateways, undoArrival, updateGateway } from '../gateway/operations.ts';
+import { conflictText, hostText, withoutApp } from '../gateway/ownership.ts';
+import type { GatewayState } from '../gateway/read.ts';
+import { type HostTable, hasApp, hostsIn, tablePorts } from '../gateway/table.ts';
+import { abbreviate } from '../model/message.ts';
+import { type Change, otherChange } from './changes.ts';
+import type { Planning } from './planning.ts';
+import { call, type Step } from './steps.ts';
+import { containersOf } from './workload.ts';
+
+interface GatewaySteps {
+  /** These precede the balancers, which order certificates through the gateway. */
+  readonly first: readonly Step[];
+  /** These follow the services, so that a host only moves to nodes that are ready. */
+  readonly last: readonly Step[];
+}
+
+/**
+ * @param changesBalancers the plan creates or replaces a balancer
+ * @throws CliError as `decideTables`
+ */
+export function planGateway(planning: Planning, changesBalancers: boolean): GatewaySteps {
+  const { cluster, sharing } = planning.observed;
+  const { published, shared, former } = sharing;
+  if (!published) return { first: [], last: [] };
+  for (const gateway of former) requireUnlent(published, gateway, cluster);
+  const changes = leavingChanges(former, cluster);
+  const leave = call('leave gateway', (context) => leaveGateways(former, context));
+  const leaving = changes.length > 0 ? [{ changes, operations: [leave] }] : [];
+  const { first, last } = shared ? planShared(shared, planning, changesBalancers) : planAlone(planning);
+  // An app has only one link.
+  return shared ? { first: [...leaving, ...first], last } : { first, last: [...leaving, ...last] };
+}
+
+/** Another app may arrive meanwhile, which only matters to an app that is new or whose routes change. */
+function planAlone(planning: Planning): GatewaySteps {
+  const { whole, workloads = [] } = planning.desired;
+  const { containers } = planning.observed;
+  const isNew = whole === 'deploy' && !containers.some(({ role }) => role === 'balancer');
+  const isRerouted = workloads.some(
+    (each) => !isDeepStrictEqual(containersOf(each, containers)[0]?.spec?.routes, each.spec.routes),
+  );
+  return {
+    first: isNew ? [joining([], planning)] : [],
+    last: isNew || isRerouted ? [settling([], planning)] : [],
+  };
+}
+
+function planShared(shared: SharedPorts, planning: Planning, changesBalancers: boolean): GatewaySteps {
+  const { desired } = planning;
+  const tables = decideTables(shared, desired);
+  const { during, after, moved, lost } = tables;
+  const { name, https } = shared.entry;
+  const first = [
+    ...gatewayChanges(shared, tables),
+    ...hostChanges('reserve', hostsOnlyIn(during, shared.gateway.table, name)),
+    ...(desired.losesHttp3 && changesBalancers
+      ? [otherChange('disable', 'HTTP/3', `apps cannot share UDP port ${https}`)]
+      : []),
+  ];
+  const last = [
+    ...moved.map(({ host, owner }) => otherChange('move', `${hostText(host)} from the app "${owner}"`)),
+    ...hostChanges('release', hostsOnlyIn(during, after, name)),
+  ];
+  const notices = lost.map((each) =>
+    call('notice', async ({ progress }) =>
+      progress.warn(`${conflictText(each)}, so this app gets no requests for it.`),
+    ),
+  );
+  return {
+    first: first.length > 0 ? [joining(first, planning)] : [],
+    last: [...(last.length > 0 ? [settling(last, planning)] : []), { operations: notices }],
+  };
+}
+
+function joining(changes: readonly Change[], { desired }: Planning): Step {
+  return {
+    changes,
+    operations: [call('join gateway', (context) => updateGateway('during', desired, context))],
+    rollback: {
+      operations: [call('undo arrival', undoArrival), call('close unused ports', removeUnusedHolders)],
+      outcome: 'No service was changed.',
+    },
+  };
+}
+
+function settling(changes: readonly Change[], { desired }: Planning): Step {
+  return {
+    changes,
+    operations: [call('settle hosts', (context) => updateGateway('after', desired, context))],
+  };
+}
+
+function gatewayChanges({ gateway, entry, openPorts, isUpgrade }: SharedPorts, { during }: Tables): Change[] {
+  const { site, table, servers, links } = gateway;
+  const line = (action: string, details: string) => [otherChange(action, 'gateway', details)];
+  if (!needsGateway(during, site)) return line('remove', UNNEEDED);
+  const ports = tablePorts(during, site).map(({ port }) => port);
+  const others = withoutApp(during, entry.name).apps.map(({ name }) => name);
+  const purpose = `shares ${ports.join(', ')}${others.length > 0 ? ` with ${abbreviate(others)}` : ''}`;
+  if (servers.length === 0) return line('create', purpose);
+  if (isUpgrade) return line('replace', `newer version; ${purpose}; ${CLOSES}`);
+  if (!hasApp(table, entry.name)) return line('join', purpose);
+  const settings = (each: HostTable) => ({ ...each, apps: each.apps.map(({ options }) => options) });
+  if (!isDeepStrictEqual(settings(table), settings(during))) return line('update', purpose);
+  const parts = [servers, links.filter(({ app }) => app === entry.name)];
+  const isWhole =
+    parts.every((each) => each.some(({ state }) => state === 'running')) &&
+    ports.every((port) => openPorts.includes(port));
+  if (!isWhole) return line('start', purpose);
+  const isHalfReplaced = new Set(servers.map(({ imageId }) => imageId)).size > 1;
+  return isHalfReplaced ? line('replace', 'its upgrade was interrupted') : [];
+}
+
+const CLOSES = 'WebSockets must reconnect';
+const UNNEEDED = `no other app needs it; ${CLOSES}`;
+
+export function leavingChanges(gateways: readonly GatewayState[], app: string): Change[] {
+  return gateways.flatMap(({ site, table, links }) => {
+    if (!hasApp(table, app) && !links.some((each) => each.app === app)) return [];
+    const rest = withoutApp(table, app);
+    return [
+      ...hostChanges('release', hostsIn(table, app)),
+      needsGateway(rest, site)
+        ? otherChange('leave', 'gateway', `it keeps serving ${abbreviate(rest.apps.map(({ name }) => name))}`)
+        : otherChange('remove', 'gateway', UNNEEDED),
+    ];
+  });
+}
+
+function hostsOnlyIn(one: HostTable, other: HostTable, app: string): string[] {
+  const known = new Set(hostsIn(other, app));
+  return hostsIn(one, app).filter((host) => !known.has(host));
+}
+
+function hostChanges(action: string, hosts: readonly string[]): Change[] {
+  return hosts.length > 0 ? [otherChange(action, 'hosts', abbreviate(hosts))] : [];
+}
