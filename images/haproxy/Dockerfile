@@ -20,6 +20,8 @@ USER 7373:7373
 
 # The CLI checks these before it sets ROLLCALL_SERVICE_NAMES or ROLLCALL_HELD_PORTS, which an older balancer would reject.
 LABEL rollcall.service-names=supported rollcall.port-holders=supported rollcall.name-holders=supported
+# The version of the gateway. Raise it when running gateways should be replaced.
+LABEL rollcall.gateway=1
 
 # HTTP, HTTPS, the dashboard and metrics, and the runtime API (disabled by default).
 EXPOSE 80 443 1936 9999

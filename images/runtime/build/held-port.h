@@ -1,4 +1,4 @@
-/* The message in which hold-port passes its listening sockets to take-ports: IPv4 first, then IPv6 if there is any. */
+/* The message in which hold-port passes its listening sockets to take-sockets: IPv4 first, then IPv6 if there is any. */
 #ifndef HELD_PORT_H
 #define HELD_PORT_H
 
@@ -43,9 +43,5 @@ static inline int receive_listeners(int connection, int listeners[MAX_LISTENERS]
   memcpy(listeners, CMSG_DATA(rights), rights->cmsg_len - CMSG_LEN(0));
   return (rights->cmsg_len - CMSG_LEN(0)) / sizeof(int);
 }
-
-/* See take-names.c. */
-void take_names(const char *configuration);
-void release_names(void);
 
 #endif

@@ -4,7 +4,7 @@
  *
  * The only process of a port holder. It listens on PORT without ever accepting, and passes its listening sockets to each
  * balancer that connects to the Unix socket SOCKET (see take-ports.c). So the port stays open, and the kernel queues
- * clients, while balancers come and go.
+ * clients, while balancers come and go. In a link to the gateway, PORT is the absolute path of another Unix socket.
  *
  * A name holder has several ports. A balancer first sends the number of the one that it wants (see take-names.c), which is
  * opened if it is new.
@@ -13,6 +13,7 @@
 #include <err.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <signal.h>
@@ -36,6 +37,8 @@
 
 struct port {
   int number;
+  /* In a link, this replaces the number. */
+  const char *path;
   int listeners[MAX_LISTENERS];
   int listener_count;
   int balancers;
@@ -50,6 +53,21 @@ static long long now_ms(void) {
   struct timespec now;
   clock_gettime(CLOCK_MONOTONIC, &now);
   return now.tv_sec * 1000LL + now.tv_nsec / 1000000;
+}
+
+/* The socket is renamed into place, so a peer finds either the previous holder's or one that responds. */
+static int listen_at(const char *path) {
+  struct sockaddr_un address = {.sun_family = AF_UNIX};
+  if (snprintf(address.sun_path, sizeof address.sun_path, "%s~", path) >= (int)sizeof address.sun_path)
+    errx(EX_USAGE, "%s is too long for a socket", path);
+  const int fd = socket(AF_UNIX, SOCK_STREAM, 0);
+  unlink(address.sun_path);
+  /* Only its peers mount the volume, and they may run as another user. */
+  umask(0);
+  if (fd < 0 || bind(fd, (struct sockaddr *)&address, sizeof address) != 0 || listen(fd, BACKLOG) != 0 ||
+      rename(address.sun_path, path) != 0)
+    err(EX_CANTCREAT, "cannot listen at %s", path);
+  return fd;
 }
 
 static bool add_listener(struct port *port, const struct sockaddr *address, socklen_t size) {
@@ -85,16 +103,22 @@ static struct port *bind_port(int number) {
 static struct port *open_port(int number) {
   struct port *port = bind_port(number);
   if (!port) return NULL;
+  if (port->path && port->listener_count == 0) port->listeners[port->listener_count++] = listen_at(port->path);
   for (int i = 0; i < port->listener_count; i++)
     if (listen(port->listeners[i], BACKLOG) != 0) err(EX_OSERR, "cannot listen on port %d", number);
   port->deadline = now_ms() + PATIENCE_MS;
   return port;
 }
 
-/* On Linux, this resets the queue and refuses new connections. The sockets stay bound. */
+/* Resets the queue and refuses new connections. On Linux, a TCP socket can stay bound meanwhile, but a Unix socket cannot. */
 static void close_port(struct port *port) {
-  warnx("no balancer for %d s; refusing connections to port %d until one takes it", PATIENCE_MS / 1000, port->number);
-  for (int i = 0; i < port->listener_count; i++) shutdown(port->listeners[i], SHUT_RD);
+  if (port->path) {
+    warnx("no balancer for %d s; refusing connections to %s until one takes it", PATIENCE_MS / 1000, port->path);
+    close(port->listeners[--port->listener_count]);
+  } else {
+    warnx("no balancer for %d s; refusing connections to port %d until one takes it", PATIENCE_MS / 1000, port->number);
+    for (int i = 0; i < port->listener_count; i++) shutdown(port->listeners[i], SHUT_RD);
+  }
   port->deadline = 0;
 }
 
@@ -110,21 +134,6 @@ static int close_abandoned_ports(void) {
   return next;
 }
 
-/* The socket is renamed into place, so a balancer finds either the previous holder's or one that responds. */
-static int listen_for_balancers(const char *path) {
-  struct sockaddr_un address = {.sun_family = AF_UNIX};
-  if (snprintf(address.sun_path, sizeof address.sun_path, "%s~", path) >= (int)sizeof address.sun_path)
-    errx(EX_USAGE, "%s is too long for a socket", path);
-  const int fd = socket(AF_UNIX, SOCK_STREAM, 0);
-  unlink(address.sun_path);
-  /* Only balancers mount the volume, and they may run as another user. */
-  umask(0);
-  if (fd < 0 || bind(fd, (struct sockaddr *)&address, sizeof address) != 0 || listen(fd, SOMAXCONN) != 0 ||
-      rename(address.sun_path, path) != 0)
-    err(EX_CANTCREAT, "cannot listen at %s", path);
-  return fd;
-}
-
 static bool send_listeners(int balancer, const struct port *port) {
   const int listener_count = port->listener_count;
   struct listeners_message message;
@@ -136,8 +145,19 @@ static bool send_listeners(int balancer, const struct port *port) {
   return sendmsg(balancer, &message.header, MSG_NOSIGNAL) > 0;
 }
 
+/* A port that several apps share is only for the gateway, which owns the directory SOCKET.gateway. */
+static bool may_take(int peer, const char *path) {
+  char directory[PATH_MAX];
+  struct stat status;
+  struct ucred user;
+  snprintf(directory, sizeof directory, "%s.gateway", path);
+  if (lstat(directory, &status) != 0) return errno == ENOENT;
+  return getsockopt(peer, SOL_SOCKET, SO_PEERCRED, &user, &(socklen_t){sizeof user}) == 0 && user.uid == status.st_uid;
+}
+
 /* Returns the port that the balancer has received, or NULL. */
 static struct port *hand_over(int balancer, const char *path, bool is_name) {
+  if (!is_name && !may_take(balancer, path)) return NULL;
   uint16_t number = ports[0].number;
   set_handover_timeout(balancer);
   if (!is_name || recv(balancer, &number, sizeof number, MSG_WAITALL) == sizeof number) {
@@ -153,7 +173,7 @@ static struct port *hand_over(int balancer, const char *path, bool is_name) {
 static void serve(const char *path, bool is_name) {
   static struct pollfd watched[1 + MAX_CONNECTIONS];
   static struct port *taken[1 + MAX_CONNECTIONS];
-  watched[0] = (struct pollfd){.fd = listen_for_balancers(path), .events = POLLIN};
+  watched[0] = (struct pollfd){.fd = listen_at(path), .events = POLLIN};
   int count = 0;
   for (;;) {
     const int events = poll(watched, 1 + count, close_abandoned_ports());
@@ -187,7 +207,8 @@ static void stop(int signal) {
 
 static void open_argument(const char *text) {
   const int number = atoi(text);
-  if (number < 1 || number > 65535) errx(EX_USAGE, "%s is not a port", text);
+  if (text[0] == '/') ports[port_count++] = (struct port){.path = text};
+  else if (number < 1 || number > 65535) errx(EX_USAGE, "%s is not a port", text);
   if (!open_port(number)) exit(EX_OSERR);
 }
 

@@ -1,50 +1,8 @@
-/*
- * Takes the listening sockets of name holders each time HAProxy starts or reloads, so that a new name or port cuts no
- * connection. The configuration lists them, in comments of the form `# take NAMED_1 PORT SOCKET`. The variables NAMED_1_IPV4
- * and NAMED_1_IPV6 get the descriptors. A holder that does not respond is skipped.
- */
-#define _GNU_SOURCE
+/* Takes the sockets of name holders anew at each reload. A holder that does not respond is skipped. */
 #include <err.h>
 #include <errno.h>
-#include <stdbool.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <sys/stat.h>
 #include <unistd.h>
-#include "held-port.h"
-
-static unsigned long long socket_inode(int fd) {
-  struct stat status;
-  return fstat(fd, &status) == 0 && S_ISSOCK(status.st_mode) ? status.st_ino : 0;
-}
-
-/* HAProxy may close the descriptor and reuse its number, so TAKEN_* records which socket it is. */
-static void export_socket(const char *prefix, const char *suffix, int fd) {
-  char record[64], value[40];
-  snprintf(record, sizeof record, "TAKEN_%s_%s", prefix, suffix);
-  snprintf(value, sizeof value, "%d %llu", fd, socket_inode(fd));
-  setenv(record, value, 1);
-  snprintf(value, sizeof value, "%d", fd);
-  setenv(record + strlen("TAKEN_"), value, 1);
-}
-
-/* Closes the master's copies. The workers keep theirs. */
-void release_names(void) {
-  for (size_t i = 0; environ[i];) {
-    char record[64];
-    int fd;
-    unsigned long long inode;
-    if (sscanf(environ[i], "%63[^=]=%d %llu", record, &fd, &inode) != 3 || strstr(record, "TAKEN_NAMED_") != record) {
-      i++;
-      continue;
-    }
-    if (socket_inode(fd) == inode) close(fd);
-    unsetenv(record);
-    unsetenv(record + strlen("TAKEN_"));
-    i = 0;
-  }
-}
+#include "take-sockets.h"
 
 /* Returns false if the holder does not respond. */
 static bool take(const char *prefix, uint16_t port, const struct sockaddr_un *holder) {
@@ -68,18 +26,10 @@ static bool take(const char *prefix, uint16_t port, const struct sockaddr_un *ho
   return true;
 }
 
-void take_names(const char *configuration) {
-  FILE *file = fopen(configuration, "re");
-  /* HAProxy reports that. */
-  if (!file) return;
-  struct sockaddr_un holder = {.sun_family = AF_UNIX}, silent = {0};
-  char *line = NULL, prefix[32];
-  size_t size = 0;
-  uint16_t port;
-  while (getline(&line, &size, file) > 0) {
-    if (sscanf(line, "# take %31s %hu %107s", prefix, &port, holder.sun_path) != 3 || strstr(prefix, "NAMED_") != prefix) continue;
-    if (strcmp(holder.sun_path, silent.sun_path) != 0 && !take(prefix, port, &holder)) silent = holder;
+void take_names(const struct wanted *list, size_t count) {
+  const char *silent = "";
+  for (size_t i = 0; i < count; i++) {
+    const char *path = list[i].holder.sun_path;
+    if (list[i].port != 0 && strcmp(path, silent) != 0 && !take(list[i].prefix, list[i].port, &list[i].holder)) silent = path;
   }
-  free(line);
-  fclose(file);
 }

@@ -17,6 +17,7 @@ import { type LoadBalancer, settingsKey } from './haproxy/state.ts';
 import { stopHaproxy } from './haproxy/stop.ts';
 import { type Gate, NOT_ACCEPTING } from './held-ports/gate.ts';
 import type { NameHolderDirectory } from './held-ports/name-holders.ts';
+import type { PortHolderDirectory } from './held-ports/port-holders.ts';
 import { isAlone, missingToServe } from './held-ports/readiness.ts';
 import type { EventHistory } from './history/event-history.ts';
 import type { Https } from './https/https.ts';
@@ -62,8 +63,9 @@ export interface BalancerOptions {
   readonly responses: Pick<NodeResponseCounter, 'follow'>;
   /** Undefined if HTTPS is disabled or failed to start. */
   readonly https?: Https | undefined;
-  /** Undefined without port holders. */
+  /** Both are undefined without port holders. */
   readonly gate?: Gate | undefined;
+  readonly portHolders?: PortHolderDirectory | undefined;
   /** Undefined if the balancer serves no calls by name. */
   readonly names?: NameHolderDirectory | undefined;
   readonly awayServicesPath: string;
@@ -114,7 +116,8 @@ export class Balancer implements RunningRole {
       this.#untilIdle(withoutInstance(node, boot), boot, signal),
     );
     if (options.gate?.isOpen === false) options.context.healthy(NOT_ACCEPTING);
-    options.names?.watch(() => this.#refresh());
+    // Both kinds of holders share one directory.
+    (options.portHolders ?? options.names)?.watch(() => this.#refresh());
     this.#poll = setInterval(() => this.#refresh(), POLL_INTERVAL_MS);
     void this.reconcile();
   }
@@ -171,6 +174,7 @@ export class Balancer implements RunningRole {
       refusedClaims: state.routing.rejected.map(({ nodes: _, ...rejection }) => rejection),
       heartbeats: this.#connections.watched,
       ...(gate && { acceptsHeldPorts: configuration.acceptsHeldPorts }),
+      ...(configuration.acceptsGateway && { acceptsGateway: true }),
       ...(this.#options.names && { names: nameStatuses(state) }),
       reloads: configuration.file.reloads,
       runtimeChanges: changes,
@@ -228,6 +232,7 @@ export class Balancer implements RunningRole {
       await this.#reconciler.reconcile({ mayReadLater: true });
     }
     await this.#options.names?.read();
+    await this.#options.portHolders?.read();
     const done = await maintenance.update();
     await forgetRemovedServices(removedServicesPath, (service) => this.#reconciler.forget(service));
     const state = await this.#reconciler.reconcile();

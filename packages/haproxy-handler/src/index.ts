@@ -1,4 +1,4 @@
-import { appendFile, mkdir } from 'node:fs/promises';
+import { mkdir } from 'node:fs/promises';
 import { type Context, defineHandler, steadyNow } from '@rollcall/handler';
 import { Balancer } from './balancer.ts';
 import { addArguments } from './configuration/render.ts';
@@ -10,6 +10,7 @@ import { Haproxy } from './haproxy/haproxy.ts';
 import { openFilesProblem, portProblem } from './haproxy/start-problems.ts';
 import { Gate } from './held-ports/gate.ts';
 import { NameHolderDirectory } from './held-ports/name-holders.ts';
+import { PortHolderDirectory } from './held-ports/port-holders.ts';
 import { EventHistory } from './history/event-history.ts';
 import type { Https } from './https/https.ts';
 import { Lock } from './lock.ts';
@@ -82,6 +83,8 @@ async function start(context: Context<BalancerConfig>): Promise<Balancer> {
   const startProblem = await openFilesProblem();
   if (startProblem) log.error({ err: startProblem }, 'HAProxy cannot start');
   const gate = await prepareGate(context);
+  const portHolders =
+    gate && new PortHolderDirectory(paths.HOLDER_SOCKETS, config.heldPorts, settings.webPort ?? WEB_PORT);
   const names = await prepareNames(config);
   // If only the previous handler was stopped, it also stopped HAProxy.
   if (!context.before?.isDraining) await context.services.up('haproxy');
@@ -125,6 +128,7 @@ async function start(context: Context<BalancerConfig>): Promise<Balancer> {
     settings,
     heldPorts: () => gate?.openPorts ?? [],
     nameHolders: () => (gate?.isOpen === false ? undefined : names?.holders),
+    portHolders: () => (gate?.isOpen ? portHolders?.holders : undefined),
     check: checkConfiguration,
     haproxy,
     lock,
@@ -180,6 +184,7 @@ async function start(context: Context<BalancerConfig>): Promise<Balancer> {
     responses,
     https,
     gate,
+    portHolders,
     names,
     awayServicesPath: paths.AWAY_SERVICES_FILE,
     removedServicesPath: paths.REMOVED_SERVICES,
@@ -217,8 +222,6 @@ async function prepareGate({ config, log }: Context<BalancerConfig>): Promise<Ga
   return await Gate.prepare({
     held: config.heldPorts,
     paths: {
-      sockets: paths.HOLDER_SOCKETS,
-      list: paths.HOLDER_LIST,
       mark: paths.ACCEPTING_MARK,
       othersServe: paths.OTHERS_SERVE_MARK,
     },
@@ -229,8 +232,6 @@ async function prepareGate({ config, log }: Context<BalancerConfig>): Promise<Ga
 
 async function prepareNames(config: BalancerConfig): Promise<NameHolderDirectory | undefined> {
   if (!servesNames(config)) return undefined;
-  // Without this file, `take-ports` passes no sockets at all.
-  await appendFile(paths.HOLDER_LIST, '');
   const names = new NameHolderDirectory(paths.HOLDER_SOCKETS);
   await names.read();
   return names;

@@ -53,8 +53,6 @@ export const SERVER_STATE_FILE = `${RUN}/haproxy-servers`;
 export const UP_TO_DATE_MARK = `${RUN}/haproxy-configuration-is-up-to-date`;
 /** On a volume that balancers share with port holders: one Unix socket for each holder. */
 export const HOLDER_SOCKETS = '/var/lib/rollcall-ports';
-/** Lists the port holders whose listening sockets `take-ports` passes to HAProxy. */
-export const HOLDER_LIST = `${RUN}/port-holders`;
 /** Exists once the balancer accepts connections on held ports, so that a restarted handler does not interrupt that. */
 export const ACCEPTING_MARK = `${RUN}/accepts-held-ports`;
 /** The CLI creates it in a new balancer if another one has nodes in rotation. */

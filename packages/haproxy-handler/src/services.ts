@@ -1,9 +1,12 @@
 import { drainingStop } from '@rollcall/handler';
 import { defineService, PROGRAMS, type Service } from '@rollcall/supervision';
-import { CONFIGURATION_FILE, HOLDER_LIST, MASTER_SOCKET, UP_TO_DATE_MARK } from './paths.ts';
+import { CONFIGURATION_FILE, MASTER_SOCKET, UP_TO_DATE_MARK } from './paths.ts';
 
 /** BusyBox has these commands built in. An execline loop would start three programs in each round. */
 const UNTIL_CONFIGURED = `until test -e ${UP_TO_DATE_MARK} -a -s ${CONFIGURATION_FILE}; do usleep 20000; done`;
+
+/** Executes HAProxy with the sockets of holders. See take-sockets.c in the runtime image. */
+const HAPROXY = '/opt/rollcall/libexec/haproxy';
 
 /** The s6 services of a balancer, in addition to Serf and the handler. */
 export const services: readonly Service[] = [
@@ -13,8 +16,7 @@ export const services: readonly Service[] = [
       '/usr/bin/execlineb',
       '-Pc',
       `foreground { ${PROGRAMS}/busybox sh -c "${UNTIL_CONFIGURED}" }
-      take-ports ${HOLDER_LIST}
-      /usr/sbin/haproxy -W -S ${MASTER_SOCKET},mode,600 -f ${CONFIGURATION_FILE}`,
+      ${HAPROXY} -W -S ${MASTER_SOCKET},mode,600 -f ${CONFIGURATION_FILE}`,
     ],
     readiness: {
       by: 'check',

@@ -61,6 +61,8 @@ export interface BalancerStatus {
   readonly heartbeats?: readonly string[];
   /** Whether it accepts the connections of its port holders yet; absent if it has none. */
   readonly acceptsHeldPorts?: boolean;
+  /** Present while it accepts the connections of a gateway. */
+  readonly acceptsGateway?: true;
   /** The ports in HAProxy's configuration for each service's name holder; absent if it serves no calls by name. */
   readonly names?: Readonly<Record<string, readonly number[]>>;
   readonly reloads: Reloads;

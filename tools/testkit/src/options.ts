@@ -32,6 +32,7 @@ export interface ContainerOptions {
   /** The memory limit in bytes. */
   readonly memory?: number;
   readonly capAdd?: readonly string[];
+  readonly capDrop?: readonly string[];
   /**
    * Grants root privileges on the host, for example to run a nested engine. Unlike `docker run --privileged`,
    * it omits CAP_SYS_RESOURCE, which a host that is itself a container often lacks.
@@ -87,6 +88,7 @@ export function createOptions(
       Binds: [...(options.binds ?? [])],
       Memory: options.memory ?? 0,
       CapAdd: [...(options.capAdd ?? [])],
+      CapDrop: [...(options.capDrop ?? [])],
       ...(options.privileged && PRIVILEGED),
       Ulimits: Object.entries(options.ulimits ?? {}).map(([Name, limit]) => ({
         Name,

@@ -7,6 +7,7 @@ import { BalancerError } from '../errors.ts';
 import type { BackendsAndPorts } from '../haproxy/backends-and-ports.ts';
 import type { LoadBalancer, RouteMap } from '../haproxy/state.ts';
 import type { NameHolders } from '../held-ports/name-holders.ts';
+import type { PortHolders } from '../held-ports/port-holders.ts';
 import type { Lock } from '../lock.ts';
 import type { Server } from '../server.ts';
 import { type Configuration, type ConfigurationSettings, makeConfiguration } from './render.ts';
@@ -30,6 +31,8 @@ export interface ConfigurationFileOptions {
   readonly settings: ConfigurationSettings;
   /** The ports that also accept the connections of a port holder; by default none. */
   readonly heldPorts?: () => readonly number[];
+  /** Where the sockets for those ports come from. */
+  readonly portHolders?: () => PortHolders | undefined;
   /** The name holders whose connections are accepted; by default none. */
   readonly nameHolders?: () => NameHolders | undefined;
   /** Why HAProxy rejects a file, or undefined. */
@@ -64,12 +67,13 @@ export class ConfigurationFile {
 
   /** Throws what `makeConfiguration` throws. */
   make(template: TemplateSource, { servers }: Content, backendsAndPorts: BackendsAndPorts): Configuration {
-    const { settings, heldPorts, nameHolders } = this.#options;
+    const { settings, heldPorts, nameHolders, portHolders } = this.#options;
     return makeConfiguration(
       template,
       { ...settings, servers, sections: backendsAndPorts },
       heldPorts?.(),
       nameHolders?.(),
+      portHolders?.(),
     );
   }
 

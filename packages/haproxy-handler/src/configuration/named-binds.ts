@@ -1,5 +1,6 @@
-/** Adds the sockets of name holders to a rendered configuration. See take-names.c in the runtime image. */
+/** Adds the sockets of name holders to a rendered configuration. See take-sockets.c in the runtime image. */
 import { namedPortOf } from '../haproxy/backends-and-ports.ts';
+import { takeComment } from '../held-ports/holder-directory.ts';
 import type { NameHolders } from '../held-ports/name-holders.ts';
 
 const NAMES_FRONTEND = /^frontend\s+rollcall:names(?:\s|$)/m;
@@ -37,10 +38,7 @@ export function withNamedPorts(
       const variable = `NAMED_${index}_${family}`;
       return [`.if defined(${variable})`, `  bind "fd@\${${variable}}" name ${service}:${port}`, '.endif'];
     });
-    // A new stamp changes the fingerprint, which causes a reload.
-    lines[at] = [lines[at], `# take NAMED_${index} ${port} ${holder.socket} ${holder.stamp}`, ...binds].join(
-      '\n',
-    );
+    lines[at] = [lines[at], takeComment(`NAMED_${index}`, holder, port), ...binds].join('\n');
   }
   return lines.join('\n');
 }

@@ -12,6 +12,7 @@ import {
 } from '../haproxy/backends-and-ports.ts';
 import { FINGERPRINT_VARIABLE } from '../haproxy/output.ts';
 import type { NameHolders } from '../held-ports/name-holders.ts';
+import type { PortHolders } from '../held-ports/port-holders.ts';
 import {
   CERTIFICATE_LIST,
   HANDLER_SOCKET,
@@ -25,7 +26,7 @@ import { HTTPS_PORT, STATS_PORT, WEB_PORT } from '../ports.ts';
 import { NATIVE_REMOVED_HEADERS, NATIVE_SET_HEADERS } from '../routes/native-settings.ts';
 import { endpoint, isTcp, type Server, serviceOf, WEB } from '../server.ts';
 import { bufferSizes, DEFAULT_MAX_HEADER_KB } from './buffers.ts';
-import { withHeldPorts } from './held-binds.ts';
+import { withPortHolders } from './held-binds.ts';
 import { acceptsNamedPorts, withNamedPorts } from './named-binds.ts';
 import { serverWords } from './server-words.ts';
 import type { TemplateSource } from './templates.ts';
@@ -76,6 +77,7 @@ export interface Configuration {
   readonly backendsAndPorts: BackendsAndPorts;
   /** The ports that also accept the connections of a port holder. */
   readonly heldPorts: readonly number[];
+  readonly hasGateway: boolean;
 }
 
 /**
@@ -171,6 +173,7 @@ export function makeConfiguration(
   values: ConfigurationValues,
   heldPorts: readonly number[] = [],
   nameHolders: NameHolders = new Map(),
+  portHolders?: PortHolders,
 ): Configuration {
   const { file } = template;
   const names = [...values.sections].sort();
@@ -185,7 +188,8 @@ export function makeConfiguration(
   }
   const withoutServers = compiled.render({ ...all, omitServers: true });
   const placed = placesIn(withoutServers, names);
-  const withSockets = (text: string) => withNamedPorts(withHeldPorts(text, heldPorts), placed, nameHolders);
+  const withSockets = (text: string) =>
+    withNamedPorts(withPortHolders(text, heldPorts, portHolders), placed, nameHolders);
   const fingerprint = createHash('sha256').update(withSockets(withoutServers)).digest('hex').slice(0, 16);
   const head = `# Made from ${file.replace(/\p{Cc}/gu, '?')} and kept up to date. Manual changes are overwritten.
 
@@ -198,7 +202,14 @@ global
   // HAProxy rejects a file without a final newline, which some editors omit.
   const end = body.endsWith('\n') ? '' : '\n';
   const text = `${head}\n${withSockets(`${body}${end}`)}`;
-  return { template, text, fingerprint, backendsAndPorts: new Set(placed), heldPorts };
+  return {
+    template,
+    text,
+    fingerprint,
+    backendsAndPorts: new Set(placed),
+    heldPorts,
+    hasGateway: portHolders?.link !== undefined,
+  };
 }
 
 /** The text of haproxy.cfg. Throws as `makeConfiguration` does. */

@@ -50,6 +50,7 @@ export class ConfigurationUpdater {
   #problem: Error | undefined;
   #appliesSettings = true;
   #acceptsHeldPorts = false;
+  #acceptsGateway = false;
   #trial: Trial | undefined;
   /** The rejected steps that last caused a reload. */
   #reloadedFor = '';
@@ -73,6 +74,11 @@ export class ConfigurationUpdater {
   /** Whether HAProxy runs a configuration that has the sockets of the port holders. */
   get acceptsHeldPorts(): boolean {
     return this.#acceptsHeldPorts;
+  }
+
+  /** The same for the sockets of the link to a gateway. */
+  get acceptsGateway(): boolean {
+    return this.#acceptsGateway;
   }
 
   /** The next update retries rejected templates, services and ports. */
@@ -174,7 +180,7 @@ export class ConfigurationUpdater {
       const opensPorts = trial.configuration.heldPorts.length > 0 && !this.#acceptsHeldPorts;
       const why = opensPorts
         ? 'the balancer is ready for clients'
-        : `${template.file}${trial.configuration.text.includes('\n# take ') ? ', a name holder' : ''} or a setting has changed`;
+        : `${template.file}${trial.configuration.text.includes('\n# take ') ? ', a holder' : ''} or a setting has changed`;
       await this.#reload(template, latest, why);
       await this.#accept(trial.configuration);
       return true;
@@ -218,12 +224,13 @@ export class ConfigurationUpdater {
     await service.up();
   }
 
-  async #accept({ template, text, heldPorts }: Configuration): Promise<void> {
+  async #accept({ template, text, heldPorts, hasGateway }: Configuration): Promise<void> {
     const { lastKnownGood } = this.#options;
     // The new template may support backends that the previous one lacked.
     if ((await lastKnownGood.load())?.text !== template.text) this.backends.retryUnavailable();
     this.#trial = undefined;
     this.#acceptsHeldPorts = heldPorts.length > 0;
+    this.#acceptsGateway = hasGateway;
     this.#appliesSettings = SETTINGS_RULE.test(text);
     await lastKnownGood.save(template);
   }

@@ -11,8 +11,6 @@ async function options(): Promise<GateOptions> {
   return {
     held: [{ port: 80, holder: '0.0.0.0:8080' }],
     paths: {
-      sockets: '/sockets',
-      list: join(directory, 'list'),
       mark: join(directory, 'mark'),
       othersServe: join(directory, 'others'),
     },

@@ -15,10 +15,6 @@ export const NOT_ACCEPTING = 'it does not accept clients yet';
 export interface GateOptions {
   readonly held: readonly HeldPort[];
   readonly paths: {
-    /** The directory of the holders' sockets. */
-    readonly sockets: string;
-    /** The input of `take-ports`. */
-    readonly list: string;
     /** It exists once the gate is open. */
     readonly mark: string;
     /** The CLI creates it if another balancer has nodes in rotation. */
@@ -38,11 +34,9 @@ export class Gate {
   #isOpen: boolean;
   #deadline: number | undefined;
 
-  /** Writes the list that HAProxy needs when it starts. Throws `FileError`. */
+  /** Throws `FileError`. */
   static async prepare(options: GateOptions): Promise<Gate> {
-    const { held, paths } = options;
-    const lines = held.map(({ port, holder }) => `${port} ${paths.sockets}/${holder}\n`);
-    await writeIfChanged(paths.list, lines.join(''), { durable: false });
+    const { paths } = options;
     const exists = async (path: string) => (await readIfPresent(path)) !== undefined;
     const gate = new Gate(options, await exists(paths.mark), await exists(paths.othersServe));
     // The file only describes the container's first start.
