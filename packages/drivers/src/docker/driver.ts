@@ -7,6 +7,7 @@ import {
   type Engine,
   type ExecOptions,
   type FoundContainer,
+  isReleaseName,
   type LogOptions,
   type Overview,
   readCluster,
@@ -40,10 +41,14 @@ export class DockerDriver implements Driver {
   }
 
   async imageFor({ role, spec }: Pick<DesiredContainer, 'role' | 'spec'>): Promise<string> {
-    const { engine } = this.#cluster;
-    if (role === 'plain') return await requireImage(engine, spec.image, this.#session);
-    if (role === 'balancer' || spec.app) return await requireNodeImage(engine, spec.image, this.#session);
-    return await nodeImage(engine, spec, this.#session);
+    const { name, engine } = this.#cluster;
+    const host = { ...this.#session, app: name };
+    if (role === 'plain') return await requireImage(engine, spec.image, host);
+    if (role === 'balancer' || spec.app) return await requireNodeImage(engine, spec.image, host);
+    const imageId = await nodeImage(engine, spec, host);
+    // Apps share the wrapped form of a named image, which another's cleanup could remove before a node exists.
+    if (!isReleaseName(spec.image)) await engine.keepImage(name, { node: '', role, spec, imageId });
+    return imageId;
   }
 
   async run(template: TemplateContainer, options: ExecOptions, current: Cluster): Promise<AttachedProcess> {

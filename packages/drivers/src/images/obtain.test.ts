@@ -96,6 +96,29 @@ describe('an image of Rollcall', () => {
     expect(await obtainImage(engine, webapp, host)).toBe('new');
   });
 
+  it.each([
+    ['is new', [], 'own'],
+    ["runs the command's version", [VERSION], 'own'],
+    ['has not been upgraded', ['0.0.1'], 'installed'],
+  ])('that another app has installed, for an app that %s', async (_, versions, expected) => {
+    vi.stubEnv('ROLLCALL_REGISTRY', 'registry.example.com');
+    const spec = JSON.stringify({ image: 'ha', env: {}, published: { bind: 'all', http: 80, stats: 1936 } });
+    const balancers = versions.map((version) => ({
+      labels: {
+        ...image('ha', version, 'rollcall/haproxy').config.Labels,
+        'rollcall.cluster': 'blog',
+        'rollcall.spec': spec,
+      },
+    }));
+    const containers = [{ labels: { 'rollcall.cluster': 'shop' } }, ...balancers];
+    const { engine } = engineWith(
+      { [webapp]: image('installed', '0.0.1') },
+      { [published]: image('own') },
+      containers,
+    );
+    expect(await ownImage(engine, webapp, { ...host, app: 'blog' })).toBe(expected);
+  });
+
   it('of another version is replaced when nothing runs but the lock of this command', async () => {
     vi.stubEnv('ROLLCALL_REGISTRY', 'registry.example.com');
     const lock = { imageId: 'old', labels: { 'rollcall.lock': '{}' } };

@@ -1,14 +1,18 @@
 import {
   buildOf,
   buildText,
+  CLUSTER_LABEL,
   CliError,
+  clusterNames,
   type Engine,
+  type EngineContainer,
   isCurrent,
   isInUse,
   isNewer,
   msg,
   ownName,
   type Progress,
+  specInLabels,
   suggest,
 } from '@rollcall/deploy';
 import { VERSION } from '../version.ts';
@@ -25,6 +29,8 @@ export interface ImageHost {
   readonly signal?: AbortSignal;
   /** Connects to the engine that `docker` uses. */
   connect?(): Promise<Engine>;
+  /** The app that needs the image. The other apps on its engine do not decide which version it gets. */
+  readonly app?: string;
   /** Set in a dry run. Instead of being obtained, an image gets an entry with a line for the plan. */
   readonly deferredImages?: Map<string, string> | undefined;
 }
@@ -63,11 +69,22 @@ export async function ownImage(engine: Engine, image: string, host: ImageHost): 
   const name = ownName(image) ?? image;
   const found = buildOf(name, present);
   if (!found || isCurrent(found, await wantedBuild(name, host))) return present.id;
-  if (isInUse(present, await engine.containers())) return present.id;
+  const containers = await engine.containers();
+  if (isInUse(present, containers) && !(await needsOwnVersion(containers, host))) return present.id;
   return await obtainImage(engine, image, host).catch((error: unknown) => {
     if (error instanceof CliError && error.code === 'IMAGE_ABSENT') return present.id;
     throw error;
   });
+}
+
+/** Whether another app may have installed its version, while this one is new or runs that of the CLI. */
+async function needsOwnVersion(containers: readonly EngineContainer[], host: ImageHost): Promise<boolean> {
+  const { app } = host;
+  if (app === undefined || clusterNames(containers).every((name) => name === app)) return false;
+  const wanted = await wantedBuild('haproxy', host);
+  return containers
+    .filter(({ labels }) => labels[CLUSTER_LABEL] === app && specInLabels(labels)?.published)
+    .every(({ labels }) => isCurrent(buildOf('haproxy', { config: { Labels: labels } }), wanted));
 }
 
 /** Like `ownImage`, but warns about an outdated image: upgrading a server does not replace it on the builder. */
@@ -161,7 +178,8 @@ async function ship(engine: Engine, name: string, host: ImageHost): Promise<stri
   const image = `rollcall/${name}`;
   const architecture = await engine.architecture();
   if ((await local.architecture()) === architecture) {
-    await ownImage(local, image, host).catch((error: unknown) => {
+    const { app: _onServer, ...localHost } = host;
+    await ownImage(local, image, localHost).catch((error: unknown) => {
       if (!(error instanceof CliError && error.code === 'IMAGE_ABSENT')) throw error;
     });
   }
