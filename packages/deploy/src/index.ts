@@ -90,7 +90,7 @@ export type { StepContext } from './execute/step-context.ts';
 export { readHosts } from './gateway/entry.ts';
 export { readHostTables, sharedAddresses } from './gateway/read.ts';
 export type { GatewayRuntime } from './gateway/runtime.ts';
-export { shareablePorts } from './gateway/site.ts';
+export { gatewayFor, shareablePorts } from './gateway/site.ts';
 export { all, type Clock, poll, systemClock, type Waiting, within } from './model/async.ts';
 export { type Build, buildText, isCurrent, isNewer } from './model/build.ts';
 export { closest, didYouMean } from './model/closest.ts';

@@ -1,10 +1,10 @@
 /** Decides what the table becomes. The plan does so first, and each step again under the server's lock. */
 import { CliError } from '../model/errors.ts';
-import type { GatewaySite } from '../model/gateway.ts';
 import type { DesiredApp } from '../plan/desired.ts';
 import { requireShareable } from './limits.ts';
 import type { SharedPorts } from './observe.ts';
 import { type Conflict, findConflicts, rejectConflicts, withEntry } from './ownership.ts';
+import type { GatewayState } from './read.ts';
 import { type HostTable, hostsIn } from './table.ts';
 
 export interface Tables {
@@ -64,6 +64,6 @@ function except(hosts: readonly string[], conflicts: readonly Conflict[]): strin
 }
 
 /** Only the owner's balancers can take the ports back, because no other app mounts the holders' volume. */
-export function needsGateway({ apps }: HostTable, { owner }: GatewaySite): boolean {
-  return apps.some(({ name }) => name !== owner);
+export function needsGateway({ apps }: HostTable, { site, mustStay }: GatewayState): boolean {
+  return apps.some(({ name }) => mustStay || name !== site.owner);
 }

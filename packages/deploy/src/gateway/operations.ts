@@ -47,7 +47,7 @@ export async function updateGateway(
     const { shared } = await observeSharing(desired, locked);
     if (!shared) return phase === 'during' && (await reservePorts(model, locked));
     const table = decideTables(shared, desired)[phase];
-    if (needsGateway(table, shared.gateway.site)) return await serve(table, shared, model, locked);
+    if (needsGateway(table, shared.gateway)) return await serve(table, shared, model, locked);
     return await dissolve(shared.gateway, locked);
   });
 }
@@ -121,7 +121,7 @@ export async function leaveGateways(
       if (!gateways.some(({ site }) => site.owner === found.site.owner)) continue;
       const gateway = await withTable(found, locked);
       const table = withoutApp(gateway.table, locked.name);
-      if (needsGateway(table, gateway.site)) await applyTable(table, gateway, locked);
+      if (needsGateway(table, gateway)) await applyTable(table, gateway, locked);
       else await dissolve(gateway, locked);
     }
   });
@@ -141,7 +141,7 @@ export async function undoArrival(context: DeployContext): Promise<void> {
   await exclusively(context, async (locked) => {
     for (const found of gatewaysOf(locked)) {
       const gateway = await withTable(found, locked);
-      if (!needsGateway(gateway.table, gateway.site)) await dissolve(gateway, locked);
+      if (!needsGateway(gateway.table, gateway)) await dissolve(gateway, locked);
     }
   });
 }

@@ -7,13 +7,20 @@ import { type HostTable, parseTable, tablePorts } from './table.ts';
 
 export interface GatewayState extends FoundGateway {
   readonly table: HostTable;
+  /** It keeps serving even if only the owner of the ports is left. */
+  readonly mustStay?: boolean;
 }
 
 export async function withTable(
   gateway: FoundGateway,
   cluster: Pick<Cluster, 'engine'>,
 ): Promise<GatewayState> {
-  return { ...gateway, table: parseTable(await runtimeOf(cluster).readTable(gateway, cluster)) };
+  const runtime = runtimeOf(cluster);
+  const [text, canHandBack] = await Promise.all([
+    runtime.readTable(gateway, cluster),
+    runtime.canHandBack?.(gateway),
+  ]);
+  return { ...gateway, table: parseTable(text), mustStay: canHandBack === false };
 }
 
 /** Reads all gateways of an engine. */

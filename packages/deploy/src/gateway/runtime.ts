@@ -14,6 +14,8 @@ export interface GatewayRuntime {
   manages(container: EngineContainer): boolean;
   /** Empty if none is stored. It also works while the gateway is stopped. */
   readTable(gateway: FoundGateway, context: Pick<Cluster, 'engine'>): Promise<string>;
+  /** False while the ports cannot return to their owner, such as while one of several hosts is down. */
+  canHandBack?(gateway: FoundGateway): Promise<boolean>;
   openLink(
     gateway: FoundGateway,
     app: string,

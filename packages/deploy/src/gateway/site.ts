@@ -77,7 +77,10 @@ export function firstBalancer(
   { balancers }: DesiredApp = {},
 ): DesiredContainer | undefined {
   const first = balancers?.[0] ?? regularBalancers(containers)[0];
-  return first?.spec && { node: first.node, role: first.role, spec: first.spec, imageId: first.imageId };
+  if (!first?.spec) return undefined;
+  const { node, role, spec, imageId } = first;
+  // While the first one is missing, the others still know its ports.
+  return { node, role, imageId, spec: spec.sharedPorts ? { ...spec, published: spec.sharedPorts } : spec };
 }
 
 /** Undefined for an image that is not on the engine yet. The engine may have deleted that of a running container. */

@@ -100,7 +100,7 @@ function settling(changes: readonly Change[], { desired }: Planning): Step {
 function gatewayChanges({ gateway, entry, openPorts, isUpgrade }: SharedPorts, { during }: Tables): Change[] {
   const { site, table, servers, links } = gateway;
   const line = (action: string, details: string) => [otherChange(action, 'gateway', details)];
-  if (!needsGateway(during, site)) return line('remove', UNNEEDED);
+  if (!needsGateway(during, gateway)) return line('remove', UNNEEDED);
   const ports = tablePorts(during, site).map(({ port }) => port);
   const others = withoutApp(during, entry.name).apps.map(({ name }) => name);
   const purpose = `shares ${ports.join(', ')}${others.length > 0 ? ` with ${abbreviate(others)}` : ''}`;
@@ -122,12 +122,13 @@ const CLOSES = 'WebSockets must reconnect';
 const UNNEEDED = `no other app needs it; ${CLOSES}`;
 
 export function leavingChanges(gateways: readonly GatewayState[], app: string): Change[] {
-  return gateways.flatMap(({ site, table, links }) => {
+  return gateways.flatMap((gateway) => {
+    const { table, links } = gateway;
     if (!hasApp(table, app) && !links.some((each) => each.app === app)) return [];
     const rest = withoutApp(table, app);
     return [
       ...hostChanges('release', hostsIn(table, app)),
-      needsGateway(rest, site)
+      needsGateway(rest, gateway)
         ? otherChange('leave', 'gateway', `it keeps serving ${abbreviate(rest.apps.map(({ name }) => name))}`)
         : otherChange('remove', 'gateway', UNNEEDED),
     ];

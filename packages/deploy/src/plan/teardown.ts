@@ -6,7 +6,6 @@ import type { EngineNetwork } from '../engine/engine.ts';
 import { removeAllHolders } from '../execute/holders.ts';
 import { disconnectApps, removeUnusedNetwork } from '../execute/networks.ts';
 import { removeAllCopies, removeNetwork, removeOneOffs, settleVolumes } from '../execute/teardown.ts';
-import { needsGateway } from '../gateway/decide.ts';
 import { leaveAllGateways } from '../gateway/operations.ts';
 import type { FoundContainer } from '../model/container.ts';
 import { lendsPorts } from '../model/gateway.ts';
@@ -62,7 +61,11 @@ function clusterRemoval(
   const oneOffs = oneOffContainers(cluster.name, cluster.all).map(({ id, name }) => ({ id, node: name }));
   const containers = [...allContainers(cluster), ...leavingContainers(cluster)];
   const { former } = observed.sharing;
-  const lends = former.some(({ site, table }) => site.owner === cluster.name && needsGateway(table, site));
+  // A scheduler's holders are in no network.
+  const withHolders = scheduler ? [] : [cluster.name, ipv6NetworkName(cluster.name)];
+  const lends = former.some(
+    ({ site, table }) => site.owner === cluster.name && table.apps.some(({ name }) => name !== cluster.name),
+  );
   const releases = history.releases.length;
   return [
     ...first,
@@ -89,13 +92,12 @@ function clusterRemoval(
     },
     ...last,
     // This comes last, because the next run finds an interrupted cluster by its network.
-    ...networks.map((network) => networkRemoval(network, cluster.name, lends)),
+    ...networks.map((network) => networkRemoval(network, withHolders.includes(network.name), lends)),
   ];
 }
 
 /** @param lends other apps use the cluster's port holders */
-function networkRemoval(network: EngineNetwork, cluster: string, lends: boolean): Step {
-  const hasHolders = [cluster, ipv6NetworkName(cluster)].includes(network.name);
+function networkRemoval(network: EngineNetwork, hasHolders: boolean, lends: boolean): Step {
   const remove = DEFINITION_LABEL in network.labels ? removeUnusedNetwork : removeNetwork;
   return {
     changes: [
