@@ -54,9 +54,10 @@ export async function decideMounts(document: unknown, project: MountProject): Pr
       facts.type === 'directory' &&
       uses.some(({ isReadOnly, target }) => !isReadOnly && !CONFIG_TARGET.test(target))
     ) {
-      warnings.push(
-        `Files that the app writes in ${key} do not reach the next release. List any that must under ${EXTENSION}.mounts as data.`,
-      );
+      if (Object.values(byService).includes('config'))
+        warnings.push(
+          `Files that the app writes in ${key} do not reach the next release. List any that must under ${EXTENSION}.mounts as data.`,
+        );
       const listed = [...all.map((each) => each.key), ...Object.keys(known)];
       Object.assign(mounts, await dataInside(key, listed, project.directory, SEARCH_DEPTH));
     }

@@ -120,7 +120,9 @@ describe('init', () => {
   ])('decides %s for the Dockerfile %j', async (volume, steps, expected) => {
     write('src/a');
     write('Dockerfile', `FROM a\n${steps}`);
-    expect(Object.values((await decideMounts(...projectWith({ web: [volume] }))).mounts)).toEqual([expected]);
+    const { mounts, warnings } = await decideMounts(...projectWith({ web: [volume] }));
+    expect(Object.values(mounts)).toEqual([expected]);
+    if (expected === 'development') expect(warnings).toEqual([]);
   });
 
   it('keeps code for a stock image, and uploads for the app that writes them', async () => {
