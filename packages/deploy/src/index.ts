@@ -105,6 +105,7 @@ export {
   displayName,
   type Environment,
   type FoundContainer,
+  graceVariables,
   type HostPort,
   isLive,
   isPlaceholder,

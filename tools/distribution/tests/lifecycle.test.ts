@@ -15,6 +15,8 @@ CMD initdb --no-sync && echo 'host all all all trust' >> $PGDATA/pg_hba.conf && 
   && until grep -qs xxx /tmp/passes; do sleep 0.1; done && pg_ctl stop && exec postgres -k /tmp -h '*'`;
 
 const SERVE = "require('node:http').createServer((_, response) => response.end()).listen(3000)";
+/** It takes longer than a node allows by default. */
+const SLOW_EXIT = "process.on('SIGTERM', () => setTimeout(() => process.exit(), 6000))";
 const AFTER_SITE = `(async () => {
   while (!(await fetch('http://site:3000', { signal: AbortSignal.timeout(2000) }).catch(() => ({}))).ok)
     await new Promise((resolve) => setTimeout(resolve, 200));
@@ -57,10 +59,12 @@ beforeAll(async () => {
     api: { image: node, command: ['node', '-e', AFTER_SITE], 'x-rollcall': {} },
     site: {
       image: node,
-      command: ['node', '-e', SERVE],
+      entrypoint: ['env', 'VIA=entrypoint'],
+      command: ['node', '-e', `${SERVE}; ${SLOW_EXIT}`],
+      stop_grace_period: '2m',
       depends_on: ['api'],
       restart: 'no',
-      'x-rollcall': {},
+      'x-rollcall': { 'before-deploy': ['node', '-p', "'hook via ' + process.env.VIA"] },
     },
   };
   terminal = await Terminal.withCli(await stage.directory(), { DOCKER_CONFIG: dirname(dirname(compose)) });
@@ -83,6 +87,11 @@ test('a service starts although its dependency waits for it', () => {
   expect(output).toMatch(/api1 +started.*site1 +started.*api1 +in rotation/s);
 });
 
+test('a hook and a one-off command follow all words of the entrypoint', async () => {
+  expect(output).toContain('hook via entrypoint');
+  expect(await terminal.run('rollcall run site -- printenv VIA < /dev/null')).toBe('entrypoint\n');
+});
+
 test('a script that exits with 0 has finished, during the deploy or after it', async () => {
   await terminal.run(
     `docker cp compose.yaml ${name}-slow1:/tmp/go && docker wait ${name}-slow1 ${name}-quick1`,
@@ -100,4 +109,9 @@ test('a server that exits with 0 when it is stopped has not finished, so a deplo
   expect(await terminal.run('rollcall ps')).toContain('clock1: it was stopped');
   expect((await deploy()).match(/\w+(?= +started)/g)).toEqual(['clock1']);
   expect(await runs()).toEqual(['quick', 'slow']);
+});
+
+test('a server has its stop_grace_period to exit after the signal', async () => {
+  await terminal.run(`docker stop ${name}-site1`);
+  expect(await terminal.run(`docker wait ${name}-site1`)).toBe('0\n');
 });

@@ -3,6 +3,7 @@
 import {
   CliError,
   type Environment,
+  graceVariables,
   MAX_NODES,
   NO_PORT,
   type RunSettings,
@@ -188,9 +189,10 @@ function nodeVariables(env: Environment, keys: NodeKeys, { port, check }: Servic
     ...new Set(ports.map(({ target, protocol = 'tcp' }) => `${target}/${protocol}`)),
   ];
   const exposed = expose.length === 1 ? /^(\d+)(?:\/tcp)?$/.exec(expose.join())?.[1] : undefined;
+  const isWorker = (port ?? env['ROLLCALL_PORT']) === NO_PORT;
   return {
     ...(exposed !== undefined && { ROLLCALL_PORT: exposed }),
-    ...(graceMs !== undefined && { ROLLCALL_DRAIN_SECONDS: String(Math.ceil(graceMs / 1000)) }),
+    ...(graceMs !== undefined && graceVariables(Math.ceil(graceMs / 1000), isWorker)),
     ...env,
     ...(port !== undefined && { ROLLCALL_PORT: port }),
     ...(check !== undefined && { ROLLCALL_CHECK: check }),

@@ -71,13 +71,28 @@ describe('a service with x-rollcall', () => {
     expect(serviceOf(web(keys, own))?.spec).toEqual({
       service: 'web',
       isFromFile: true,
-      env: { A: 'a', ROLLCALL_PORT: '8000', ROLLCALL_CHECK: '/up', ROLLCALL_DRAIN_SECONDS: '90' },
+      env: {
+        A: 'a',
+        ROLLCALL_PORT: '8000',
+        ROLLCALL_CHECK: '/up',
+        ROLLCALL_DRAIN_SECONDS: '90',
+        ROLLCALL_STOP_SECONDS: '90',
+      },
       routes: ['shop.example.com', '/api'],
       beforeDeploy: ['bin/migrate', 'up'],
       memory: 104_857_600,
       cpus: 0.5,
       extras: {},
     });
+  });
+
+  it.each([
+    ['a worker', '1m', 'none'],
+    ['a short grace period', '0s', 80],
+  ])('keeps the default time to exit for %s', (_, grace, port) => {
+    expect(serviceOf(web({ stop_grace_period: grace }, { port }))?.spec.env).not.toHaveProperty(
+      'ROLLCALL_STOP_SECONDS',
+    );
   });
 
   it('may leave it empty', () => {
@@ -110,7 +125,11 @@ describe('a service with x-rollcall', () => {
 
   it('splits an entrypoint into the program and its arguments', () => {
     const spec = serviceOf(web({ entrypoint: ['tini', '--'], command: ['serve'] }))?.spec;
-    expect(spec).toMatchObject({ entrypoint: 'tini', command: ['--', 'serve'] });
+    expect(spec).toMatchObject({
+      entrypoint: 'tini',
+      command: ['--', 'serve'],
+      extras: { entrypointArguments: ['--'] },
+    });
     expect(serviceOf(web({ entrypoint: [], command: ['serve'] }))?.spec.entrypoint).toBe('');
   });
 });

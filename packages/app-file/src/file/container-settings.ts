@@ -102,6 +102,7 @@ export function extraSettings(keys: CommonKeys, project: ProjectKeys): ExtraSett
         startIntervalMs: health.start_interval,
         retries: health.retries,
       }),
+    entrypointArguments: keys.entrypoint?.slice(1),
     workingDirectory: keys.working_dir,
     logDriver: keys.logging?.driver,
     sysctls: keys.sysctls,

@@ -4,6 +4,7 @@ import type { ContainerLife, Engine } from '../engine/engine.ts';
 import { execProgram } from '../engine/exec-program.ts';
 import type { FoundContainer } from '../model/container.ts';
 import type { CliErrorCode } from '../model/errors.ts';
+import { NO_PORT } from '../model/service-variables.ts';
 import type { ReadStatus } from './node-status.ts';
 import { outOfMemoryKills } from './out-of-memory.ts';
 
@@ -150,6 +151,8 @@ export function killedText(
   { exitCode, outOfMemory }: ContainerLife,
 ): string | undefined {
   if (!KILLED.includes(exitCode) || outOfMemory || role === 'balancer') return undefined;
-  const key = spec?.isFromFile ? 'stop_grace_period' : 'ROLLCALL_DRAIN_SECONDS';
+  const variable =
+    spec?.env['ROLLCALL_PORT'] === NO_PORT ? 'ROLLCALL_DRAIN_SECONDS' : 'ROLLCALL_STOP_SECONDS';
+  const key = spec?.isFromFile ? 'stop_grace_period' : variable;
   return `did not exit in time and was killed, along with any job in progress. To allow more time, raise ${key}.`;
 }

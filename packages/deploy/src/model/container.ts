@@ -223,3 +223,12 @@ export function stopSeconds(env: Environment): number {
   );
   return parts.reduce((sum, seconds) => sum + seconds, STOP_RESERVE_SECONDS);
 }
+
+/** As in Compose, the app has this long after its stop signal. A server gets that signal only after its drain. */
+export function graceVariables(seconds: number, isWorker: boolean): Environment {
+  const { drainSeconds, stopSeconds } = settings;
+  return {
+    [drainSeconds.name]: String(seconds),
+    ...(!isWorker && seconds > stopSeconds.fallback && { [stopSeconds.name]: String(seconds) }),
+  };
+}

@@ -30,3 +30,9 @@ it('shows only what changes in a long list of routes', () => {
   ]);
   expect(compare({ routes }, { routes: routes.toReversed() })).toEqual(['routes reordered']);
 });
+
+it('keeps a container of a version that did not record the arguments of its entrypoint', () => {
+  const recorded = { extras: { entrypointArguments: ['--'] } };
+  expect(compare({}, recorded)).toEqual([]);
+  expect(compare(recorded, {})).toEqual(['entrypoint arguments']);
+});

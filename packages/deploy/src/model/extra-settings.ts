@@ -41,6 +41,8 @@ export type ContainerHook = v.InferOutput<typeof containerHook>;
 /** The settings that a Compose file can have, and for which `rollcall up` has no option. */
 export const extraSettings = v.object({
   healthcheck: v.exactOptional(healthcheck),
+  /** The first words of the spec's `command` that belong to the entrypoint, and so also precede a one-off command. */
+  entrypointArguments: v.exactOptional(words),
   workingDirectory: v.exactOptional(v.string()),
   logDriver: v.exactOptional(v.string()),
   sysctls: v.exactOptional(v.record(v.string(), v.string())),
@@ -101,7 +103,7 @@ export function extraDifferences(before: ExtraSettings = {}, after: ExtraSetting
   return (
     names
       // Earlier versions did not store them, and an upgrade must not recreate a database.
-      .filter((name) => name !== 'exposedPorts' || before.exposedPorts)
+      .filter((name) => !['exposedPorts', 'entrypointArguments'].includes(name) || before[name])
       .filter((name) => !isDeepStrictEqual(before[name], after[name]))
       .flatMap((name) => (name === 'hostConfig' ? fields : name))
       .map((name) => name.replace(/(?<=[a-z])(?=[A-Z])/g, ' ').toLowerCase())

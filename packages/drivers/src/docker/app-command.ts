@@ -81,9 +81,16 @@ export function commandVariables(spec: CommandSpec & Pick<Spec, 'image'>, image:
  *
  * @throws CliError `IMAGE_UNFIT` if the image does not record them
  */
-export function appEntrypoint(spec: Pick<Spec, 'entrypoint' | 'image'>, image: ImageConfig): string[] {
-  if (spec.entrypoint !== undefined) return entrypointOf({ Entrypoint: spec.entrypoint });
-  return startsWithInit(image) ? recordedEntrypoint(spec, image) : entrypointOf(image);
+export function appEntrypoint(
+  spec: Pick<Spec, 'entrypoint' | 'command' | 'extras' | 'image'>,
+  image: ImageConfig,
+): string[] {
+  const { entrypoint, command = [], extras: { entrypointArguments = [] } = {} } = spec;
+  if (entrypoint === undefined)
+    return startsWithInit(image) ? recordedEntrypoint(spec, image) : entrypointOf(image);
+  // `rollcall up` may have replaced the app file's command.
+  const areCurrent = entrypointArguments.every((word, index) => word === command[index]);
+  return entrypointOf({ Entrypoint: [entrypoint, ...(areCurrent ? entrypointArguments : [])] });
 }
 
 function startsWithInit(image: ImageConfig): boolean {
