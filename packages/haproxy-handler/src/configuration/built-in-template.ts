@@ -1,5 +1,6 @@
 /// <reference path="./hbs.d.ts" />
 import outline from './haproxy.cfg.hbs';
+import abortOnClose from './partials/abort-on-close.hbs';
 import accessLog from './partials/access-log.hbs';
 import acmeChallenge from './partials/acme-challenge.hbs';
 import backendChoice from './partials/backend-choice.hbs';
@@ -12,6 +13,7 @@ import internalPorts from './partials/internal-ports.hbs';
 import listeners from './partials/listeners.hbs';
 import logDefaults from './partials/log-defaults.hbs';
 import nativeSettings from './partials/native-settings.hbs';
+import plainRequests from './partials/plain-requests.hbs';
 import rates from './partials/rates.hbs';
 import requestChecks from './partials/request-checks.hbs';
 import requestRing from './partials/request-ring.hbs';
@@ -29,6 +31,7 @@ import tlsPorts from './partials/tls-ports.hbs';
 import trustedProxies from './partials/trusted-proxies.hbs';
 
 const PARTIALS: Readonly<Record<string, string>> = {
+  'abort-on-close': abortOnClose,
   'access-log': accessLog,
   'acme-challenge': acmeChallenge,
   'backend-choice': backendChoice,
@@ -41,6 +44,7 @@ const PARTIALS: Readonly<Record<string, string>> = {
   listeners,
   'log-defaults': logDefaults,
   'native-settings': nativeSettings,
+  'plain-requests': plainRequests,
   rates,
   'request-checks': requestChecks,
   'request-ring': requestRing,

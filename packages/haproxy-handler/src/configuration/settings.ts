@@ -38,6 +38,8 @@ export async function configurationSettings(
     accessLog,
     waitSeconds,
     maxHeaderKb,
+    http2WindowBytes: config.http2WindowKb * 1024,
+    abortOnClose: config.abortOnClose === 'on',
     ...(servesNames(config) && { webPort: PUBLIC_WEB_PORT }),
     ...(acmeThumbprint !== undefined && {
       acmeThumbprint,
