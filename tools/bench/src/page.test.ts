@@ -12,14 +12,11 @@ const result: Result = {
   machine: { cores: 2, memoryGiB: 24, kernel: '6.1', node: '20.19.0', engine: '20.10' },
   tables: [{ title: 'One change', columns: ['servers', 'ms'], rows: [[10, 1.5]] }],
   plots: [{ name: 'change', title: 'By number of servers', x: axis, y: axis, lines: [] }],
-  goals: [{ what: '1,000 servers', goal: '5 ms', measured: '7 ms', isMet: false, reason: 'HAProxy' }],
   missing: ['10,000 servers: no answer'],
 };
 
-it('shows every table with its command, date and machine, and reports a missed goal', () => {
+it('shows every table with its command, date and machine', () => {
   const text = page([result], [{ name: 'change', about: 'What one change costs.' }]);
-  expect(text).toContain('| 1,000 servers | 5 ms |     7 ms | **missed** (1) |');
-  expect(text).toContain('1. HAProxy\n');
   expect(text).toContain('`npm run bench -- change`\n');
   expect(text).toContain('2026-01-02, with 2 cores, 24 GiB, Linux 6.1, Docker 20.10, Node 20.19.0.');
   expect(text).toContain('### One change\n\n| servers |  ms |');

@@ -1,5 +1,5 @@
 import { markdownTable } from '@rollcall/churn';
-import type { Goal, Part, Result } from './result.ts';
+import type { Part, Result } from './result.ts';
 
 const HEAD = `# Benchmarks
 
@@ -12,12 +12,10 @@ type Description = Omit<Part, 'run'>;
 
 /** Renders the results as Markdown, in the given order. */
 export function page(results: readonly Result[], parts: readonly Description[]): string {
-  const goals = results.flatMap((result) => result.goals);
   const [usual] = results.map(circumstances);
   return [
     HEAD,
     ...(usual ? [`Unless a section states otherwise, it was measured on ${usual}.\n`] : []),
-    ...(goals.length > 0 ? ['## Goals\n', ...goalLines(goals)] : []),
     ...results.flatMap((result) =>
       section(
         result,
@@ -49,20 +47,5 @@ function section(result: Result, description?: Description, usual?: string): str
 
 const titleOf = (part: string) => (part === 'cli' ? 'CLI' : `${part[0]?.toUpperCase()}${part.slice(1)}`);
 
-function goalLines(goals: readonly Goal[]): string[] {
-  const reasons = [...new Set(goals.flatMap(({ reason }) => reason ?? []))];
-  const note = (reason?: string) => (reason === undefined ? '' : ` (${reasons.indexOf(reason) + 1})`);
-  const table = markdownTable({
-    columns: ['what', 'goal', 'measured', ''],
-    rows: goals.map(({ what, goal, measured, isMet, reason }) => [
-      what,
-      goal,
-      measured,
-      isMet ? 'met' : `**missed**${note(reason)}`,
-    ]),
-  });
-  return [table, '', ...list('Known causes of the missed goals:', reasons, (index) => `${index + 1}.`)];
-}
-
-const list = (title: string, items: readonly string[], marker = (_index: number) => '-') =>
-  items.length > 0 ? [`${title}\n`, ...items.map((item, index) => `${marker(index)} ${item}`), ''] : [];
+const list = (title: string, items: readonly string[]) =>
+  items.length > 0 ? [`${title}\n`, ...items.map((item) => `- ${item}`), ''] : [];

@@ -5,7 +5,6 @@ export interface Findings {
   readonly tables: readonly (Table & { readonly title: string })[];
   /** `name` is the plot's file name without `.svg`. */
   readonly plots: readonly (Plot & { readonly name: string })[];
-  readonly goals: readonly Goal[];
   /** The failed measurements, each with its reason. The other results remain valid. */
   readonly missing?: readonly string[];
 }
@@ -24,21 +23,6 @@ export interface Result extends Findings {
     readonly node: string;
     readonly engine: string;
   };
-}
-
-/** A performance target and the measured value. */
-export interface Goal {
-  readonly what: string;
-  readonly goal: string;
-  readonly measured: string;
-  readonly isMet: boolean;
-  /** The known cause of a missed goal. */
-  readonly reason?: string;
-}
-
-/** @param ifMissed the known cause to report if the goal is missed */
-export function goalWithReason(goal: Omit<Goal, 'reason'>, ifMissed: string): Goal {
-  return goal.isMet ? goal : { ...goal, reason: ifMissed };
 }
 
 export interface PartOptions {

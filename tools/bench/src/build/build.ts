@@ -139,6 +139,5 @@ function findings(steps: readonly Step[], images: number): Findings {
       },
     ],
     plots: [],
-    goals: [],
   };
 }

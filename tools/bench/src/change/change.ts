@@ -1,6 +1,6 @@
 import { median, middleAndTail, rounded } from '@rollcall/churn';
 import { Stage } from '@rollcall/testkit';
-import { type Findings, type Goal, goalWithReason, type Part, type PartOptions } from '../result.ts';
+import type { Findings, Part, PartOptions } from '../result.ts';
 import { MIB } from '../usage.ts';
 import { type ChangeReport, type DriverOptions, type DriverReport, drive, type SizeReport } from './drive.ts';
 
@@ -73,62 +73,5 @@ function findings({ sizes, burst }: DriverReport): Findings {
         })),
       },
     ],
-    goals: [
-      ...sizes.flatMap((size) => joinGoal(size.servers, median(of(size, 'join', 'ms')))),
-      ...sizes.flatMap(({ servers, renderMs }) => fileGoal(servers, median(renderMs))),
-      ...burstGoal(burst),
-    ],
   };
-}
-
-/** Maps the number of servers to the target join time in ms. */
-const JOIN_GOALS = new Map([
-  [1_000, 5],
-  [10_000, 20],
-]);
-
-function joinGoal(servers: number, ms: number): Goal[] {
-  const goal = JOIN_GOALS.get(servers);
-  if (goal === undefined) return [];
-  return [
-    goalWithReason(
-      {
-        what: `one join at ${servers} servers, applied`,
-        goal: `under ${goal} ms`,
-        measured: `${rounded(ms)} ms`,
-        isMet: ms < goal,
-      },
-      'each change needs round trips to HAProxy, and the desired servers are recomputed from all members',
-    ),
-  ];
-}
-
-function fileGoal(servers: number, ms: number): Goal[] {
-  if (servers < 10_000) return [];
-  return [
-    goalWithReason(
-      {
-        what: `rendering haproxy.cfg with ${servers} servers`,
-        goal: 'under 300 ms',
-        measured: `${rounded(ms)} ms`,
-        isMet: ms < 300,
-      },
-      'the template runs once per server, and each value is escaped',
-    ),
-  ];
-}
-
-function burstGoal({ joins, ms, reloads }: DriverReport['burst']): Goal[] {
-  if (joins < FULL.burst) return [];
-  return [
-    goalWithReason(
-      {
-        what: `${joins} joins at once`,
-        goal: 'under 2 s, no reload',
-        measured: `${rounded(ms / 1_000)} s, ${reloads} reloads`,
-        isMet: ms < 2_000 && reloads === 0,
-      },
-      'servers are added to HAProxy one at a time',
-    ),
-  ];
 }

@@ -2,9 +2,10 @@ import { Load, median, rounded } from '@rollcall/churn';
 import { type Stage, until } from '@rollcall/testkit';
 import { delayedAppCommand } from '../demo-app.ts';
 import { POSTS } from '../posts.ts';
-import { type Goal, goalWithReason } from '../result.ts';
 import { MIB, usageDuring } from '../usage.ts';
 import type { CliCluster } from './cli-cluster.ts';
+
+export type Row = [what: string, measured: string];
 
 const RATE = 200;
 const PS_RUNS = 3;
@@ -15,16 +16,13 @@ export function appImage(stage: Stage, version: string): Promise<string> {
   return stage.image(version, `FROM rollcall/webapp\nENV ${variables}`);
 }
 
-export async function measureDeploy(cluster: CliCluster, nodes: number, goalSeconds: number): Promise<Goal> {
+export async function measureDeploy(cluster: CliCluster, nodes: number): Promise<Row> {
   const image = await appImage(cluster.stage, `for${nodes}`);
   await cluster.run('scale', String(nodes));
-  return goalWithReason(
-    under(`deploy of ${nodes} nodes`, await cluster.seconds('deploy', image), goalSeconds, 's'),
-    'the two watches take 10 s, and each batch waits for its apps to start and for Docker',
-  );
+  return row(`deploy of ${nodes} nodes`, await cluster.seconds('deploy', image), 's');
 }
 
-export async function measureReplacement(cluster: CliCluster): Promise<Goal> {
+export async function measureReplacement(cluster: CliCluster): Promise<Row> {
   const before = await cluster.balancer();
   const load = await Load.start({ urls: [cluster.url], rate: RATE, mix: POSTS, seed: 1 });
   const untilServed = (since: number) =>
@@ -38,19 +36,14 @@ export async function measureReplacement(cluster: CliCluster): Promise<Goal> {
   } finally {
     await load.stop();
   }
-  // Otherwise, a command that changed nothing would meet the goal.
+  // Otherwise, a command that changed nothing would lose no request.
   if ((await cluster.balancer()).id === before.id) throw new Error('The balancer was not replaced.');
   const lost = load.ledger.harmed().length;
-  return {
-    what: 'POSTs lost replacing the balancer',
-    goal: '0',
-    measured: `${lost} of ${load.ledger.size}`,
-    isMet: lost === 0,
-  };
+  return ['POSTs lost replacing the balancer', `${lost} of ${load.ledger.size}`];
 }
 
 /** Grows the cluster to this number of services with one node each, and measures `ps` and the balancer's memory. */
-export async function measureServices(cluster: CliCluster, services: number): Promise<Goal[]> {
+export async function measureServices(cluster: CliCluster, services: number): Promise<Row[]> {
   await cluster.run('scale', '1');
   for (let number = 2; number <= services; number += 1) {
     const name = `app${number}`;
@@ -63,16 +56,9 @@ export async function measureServices(cluster: CliCluster, services: number): Pr
     return median(times);
   });
   return [
-    under(`\`ps\`, ${services} services`, result, 1, 's'),
-    under(`balancer memory, ${services} services`, memoryBytes / MIB, 80, 'MiB'),
+    row(`\`ps\`, ${services} services`, result, 's'),
+    row(`balancer memory, ${services} services`, memoryBytes / MIB, 'MiB'),
   ];
 }
 
-function under(what: string, figure: number, limit: number, unit: string): Goal {
-  return {
-    what,
-    goal: `under ${limit} ${unit}`,
-    measured: `${rounded(figure)} ${unit}`,
-    isMet: figure < limit,
-  };
-}
+const row = (what: string, figure: number, unit: string): Row => [what, `${rounded(figure)} ${unit}`];

@@ -1,8 +1,8 @@
-import { median, middleAndTail, spread } from '@rollcall/churn';
+import { median, middleAndTail } from '@rollcall/churn';
 import { type Followed, follow, harmedIn, naive, rollcall } from '@rollcall/lab';
 import { Attempts } from '../attempts.ts';
 import { allowNeighbours } from '../neighbours.ts';
-import { type Findings, type Goal, goalWithReason, type Part } from '../result.ts';
+import type { Findings, Part } from '../result.ts';
 
 const WAYS = [rollcall, naive];
 const LOAD = { rate: 200, mix: { get: 2, 'get-fresh': 1 }, settleMs: 2_500 };
@@ -67,7 +67,6 @@ function findings(found: readonly Found[]): Findings {
         })),
       },
     ],
-    goals: own.map(goalOf),
   };
 }
 
@@ -97,18 +96,4 @@ function stagesTable(found: readonly Found[]): Findings['tables'][number] {
     ]),
     note: 'The demo app starts faster than its node. A slower app skips the first two steps.',
   };
-}
-
-function goalOf({ options, followed }: Found): Goal {
-  const times = spread(followed.readyToFirstAnswer);
-  const [middle, p99] = middleAndTail(times);
-  return goalWithReason(
-    {
-      what: `app ready to first response, ${options.nodes} nodes`,
-      goal: 'at most 100 ms, p99 300 ms',
-      measured: times.count > 0 ? `${middle} ms, p99 ${p99} ms` : 'never',
-      isMet: times.median <= 100 && times.p99 <= 300,
-    },
-    'the demo app is ready before its node has joined, and then waits for its turn; see [the steps](#from-a-ready-app-to-its-first-response)',
-  );
 }

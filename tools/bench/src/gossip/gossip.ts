@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { middleAndTail, rounded } from '@rollcall/churn';
 import { Attempts } from '../attempts.ts';
-import { type Findings, goalWithReason, type Part } from '../result.ts';
+import type { Findings, Part } from '../result.ts';
 import { MIB } from '../usage.ts';
 import { GrowingCluster, type Step, type StepOptions } from './growing-cluster.ts';
 
@@ -40,7 +40,6 @@ export const gossip: Part = {
 
 function findings(steps: readonly Step[], { lanes }: StepOptions): Findings {
   const count = ({ changes }: Step) => changes.joinMs.length + changes.leaveMs.length + changes.missed;
-  const missed = steps.reduce((sum, { changes }) => sum + changes.missed, 0);
   const percent = (share: number) => rounded(100 * share);
   return {
     tables: [
@@ -110,17 +109,6 @@ function findings(steps: readonly Step[], { lanes }: StepOptions): Findings {
           },
         ],
       },
-    ],
-    goals: [
-      goalWithReason(
-        {
-          what: `changes missed by the balancer among up to ${steps.at(-1)?.agents} agents`,
-          goal: '0',
-          measured: `${missed} of ${steps.reduce((sum, step) => sum + count(step), 0)}`,
-          isMet: missed === 0,
-        },
-        "see the balancer's log",
-      ),
     ],
   };
 }

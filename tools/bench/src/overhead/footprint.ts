@@ -67,8 +67,8 @@ export async function measureFootprint(
   }
 }
 
-export const memoryOf = ({ atRest }: Footprint) => median(atRest.map(({ memoryBytes }) => memoryBytes)) / MIB;
-export const cpuOf = ({ atRest }: Footprint) => 100 * median(atRest.map(({ cpuShare }) => cpuShare));
+const memoryOf = ({ atRest }: Footprint) => median(atRest.map(({ memoryBytes }) => memoryBytes)) / MIB;
+const cpuOf = ({ atRest }: Footprint) => 100 * median(atRest.map(({ cpuShare }) => cpuShare));
 
 export function footprintTable(
   all: readonly Footprint[],

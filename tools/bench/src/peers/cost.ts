@@ -4,9 +4,7 @@ import type { Attempts } from '../attempts.ts';
 import { MIB, usageDuring } from '../usage.ts';
 import { LoadGenerator, type LoadResult, type Workload } from './load.ts';
 import { nginx, nginxWith } from './nginx.ts';
-import { CERTIFICATE_FILE, containerOf, type Installation, type Peer } from './peer.ts';
-
-export const ROLLCALL = 'Rollcall';
+import { containerOf, type Installation, type Peer, startFixed } from './peer.ts';
 
 const HOST = 'rollcall.internal';
 const HOST_WITH_SETTINGS = 'settings.internal';
@@ -77,15 +75,10 @@ export async function measureCosts(
     for (const [index, [peer, installation]] of [...peers].entries()) {
       const proxy = await attempts.measure(`the start of ${peer.name}`, async () => {
         const host = `peer${index}.bench.test`;
-        const options = containerOf(installation, peer.fixed(hosts));
-        const files = { ...options.files, [CERTIFICATE_FILE]: certificate };
-        const { stage, network } = cluster;
-        const container = await stage.run({
-          ...options,
-          files,
-          network,
+        const container = await startFixed(cluster, peer, installation, {
+          hosts,
+          certificate,
           aliases: [host],
-          healthCheck: 'never',
         });
         return await whenReady({ name: peer.name, container, hostFor: () => host });
       });
@@ -141,5 +134,5 @@ async function startRollcall(cluster: Cluster): Promise<Proxy> {
   const env = { ROLLCALL_HTTPS: 'on' };
   const balancer = await cluster.balancer('ha', { aliases: [HOST, HOST_WITH_SETTINGS], env });
   const hostFor = ({ hasSettings }: Workload) => (hasSettings ? HOST_WITH_SETTINGS : HOST);
-  return { name: ROLLCALL, container: balancer.container, hostFor };
+  return { name: 'Rollcall', container: balancer.container, hostFor };
 }

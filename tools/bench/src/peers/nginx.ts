@@ -14,6 +14,7 @@ export const nginx: Peer = {
     listen 80;
     listen 443 ssl;
     http2 on;
+    client_max_body_size 100m;
     ssl_certificate ${CERTIFICATE_FILE};
     ssl_certificate_key ${CERTIFICATE_FILE};
     ssl_session_cache shared:sessions:10m;

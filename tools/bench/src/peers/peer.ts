@@ -1,4 +1,4 @@
-import type { ContainerOptions, Stage } from '@rollcall/testkit';
+import type { Cluster, ContainerOptions, Stage, TestContainer } from '@rollcall/testkit';
 
 /** The certificate and key that a peer's container has for HTTPS, in one file. */
 export const CERTIFICATE_FILE = '/etc/site.pem';
@@ -35,4 +35,22 @@ export interface Peer {
 
 export function containerOf(installation: Installation, setup: Setup): ContainerOptions {
   return { ...installation, ...setup, files: { ...installation.files, ...setup.files }, user: '0' };
+}
+
+interface FixedOptions extends Pick<ContainerOptions, 'aliases' | 'ports'> {
+  readonly hosts: readonly string[];
+  /** With its key, as PEM. */
+  readonly certificate: string;
+}
+
+/** Starts a peer in front of fixed hosts. */
+export function startFixed(
+  { stage, network }: Cluster,
+  peer: Peer,
+  installation: Installation,
+  { hosts, certificate, ...addresses }: FixedOptions,
+): Promise<TestContainer> {
+  const options = containerOf(installation, peer.fixed(hosts));
+  const files = { ...options.files, [CERTIFICATE_FILE]: certificate };
+  return stage.run({ ...options, ...addresses, files, network, healthCheck: 'never' });
 }

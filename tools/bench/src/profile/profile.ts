@@ -36,7 +36,6 @@ export const profile: Part = {
         }),
       ],
       plots: [],
-      goals: [],
     };
   },
 };
