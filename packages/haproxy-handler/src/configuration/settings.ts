@@ -26,6 +26,11 @@ export async function configurationSettings(
       'ROLLCALL_SERVICE_NAMES=on has no effect unless ROLLCALL_PUBLISHED_PORTS is set and omits port 80';
     log.warn({}, message);
   }
+  if (http3 === 'on' && acmeThumbprint !== undefined) {
+    const message =
+      "ROLLCALL_QUIC=on slows down distant clients' uploads with HAProxy 3.0; turn it off if your app receives large files";
+    log.info({}, message);
+  }
   return {
     adminPort: adminPort ?? null,
     // `hard-stop-after` also applies at shutdown, so it must not be shorter than the drain timeout.

@@ -41,7 +41,9 @@ export interface EndedRequest {
 export function parseRequestLine(line: string): EndedRequest | undefined {
   const request = line.startsWith('{') ? parseJson(line) : parseShort(line);
   // A connection that failed before it sent a request, for example in the TLS handshake, has status 0.
-  return request?.status === 0 ? undefined : request;
+  if (request?.status === 0) return undefined;
+  // HAProxy logs 400 for a client that left while it waited for the response.
+  return request?.status === 400 && request.end?.startsWith('CH') ? { ...request, status: -1 } : request;
 }
 
 /** This runs for every request, and the pattern has already validated the fields. */

@@ -33,6 +33,16 @@ it('a line is read in both of its forms, whatever the path has', () => {
   expect(parseRequestLine('{"client": "10.0.')).toBeUndefined();
 });
 
+it.each([
+  ['CHNN', -1],
+  ['CDNN', 400],
+  ['--NN', 400],
+])('a logged 400 with the termination state %s has the status %i', (end, status) => {
+  expect(parseRequestLine(`10.0.0.1 GET /a: 400 from web/s1 after 9 ms, 206 bytes, ${end}`)?.status).toBe(
+    status,
+  );
+});
+
 it('a histogram reports the distribution of values', () => {
   const histogram = new Histogram([1, 2, 4]);
   expect(histogram.quantile(0.5)).toBeUndefined();

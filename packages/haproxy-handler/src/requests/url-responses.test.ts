@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { parseNoticeLine } from './notice-line.ts';
 import { readLogLine } from './request-source.ts';
 import { UrlResponseCounter } from './url-responses.ts';
@@ -49,7 +49,7 @@ it('a flood of long URLs takes little memory, and does not displace a busy one',
 });
 
 it('a notice is read whatever its path is, and no other line is one', () => {
-  const events = fc.constantFrom('delayed', 'unfinished', '404');
+  const events = fc.constantFrom('delayed', 'unfinished', 'abandoned', '404');
   fc.assert(
     fc.property(events, fc.stringMatching(/^\/[!-~]*$/), (event, path) => {
       expect(parseNoticeLine(`${event} s1 GET ${path}`)).toEqual({ event, node: 's1', method: 'GET', path });
@@ -57,4 +57,21 @@ it('a notice is read whatever its path is, and no other line is one', () => {
     }),
   );
   expect(counted('Server web/s1 is DOWN', '- <NOSRV> <BADREQ> <BADREQ>')).toEqual([]);
+});
+
+it('requests that their clients abandon become unfinished, unless the URL responds in time', () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const counter = new UrlResponseCounter();
+  for (const path of ['/hung', '/hung', '/cold']) {
+    const lines = [`delayed s1 GET ${path}`, `abandoned s1 GET ${path}`, ended(path, 400, 'CH--', 3_000)];
+    for (const line of lines) readLogLine(line, counter);
+  }
+  expect(counter.list().map(({ waiting }) => waiting)).toEqual([2, 1]);
+  readLogLine(ended('/cold', 200), counter);
+  vi.advanceTimersByTime(13_000);
+  expect(counter.list().map(({ waiting, total }) => ({ waiting, ...total }))).toEqual([
+    { waiting: 0, slow: 2, unfinished: 2 },
+    { waiting: 0, slow: 1, responses: 1 },
+  ]);
 });

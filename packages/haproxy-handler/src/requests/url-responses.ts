@@ -9,6 +9,8 @@ const URL_LENGTH_MAX = 160;
 const RECENT_MIN = 50;
 /** The time of the notice `delayed`. */
 const SLOW_MS = 2_000;
+/** The time of the notice `unfinished`. */
+const UNFINISHED_MS = 15_000;
 /** These 4xx statuses come from a rotated secret, a slow client, a deliberate removal and a rate limit. */
 const BLAMELESS = new Set([401, 408, 410, 429]);
 
@@ -48,6 +50,8 @@ interface Entry {
   waiting: number;
   status: number;
   usedAt: number;
+  /** Delayed requests whose clients have left since the URL's last response. They count as waiting, and then as unfinished. */
+  abandoned?: { requests: number; readonly unfinishedAt: number } | undefined;
 }
 
 const NONE: Outcomes = { responses: 0, errors: 0, rejected: 0, truncated: 0, slow: 0, unfinished: 0 };
@@ -71,15 +75,17 @@ export class UrlResponseCounter {
     const entry = this.#entry(method, path);
     if (event === 'delayed') entry.waiting += 1;
     else if (event === 'unfinished') entry.total.unfinished += 1;
+    else if (event === 'abandoned') addAbandoned(entry);
     else count(entry, 404, false);
   }
 
   list(): UrlResponses[] {
-    return [...this.#entries].map(([url, { total, older, waiting, status }]) => ({
+    for (const entry of this.#entries.values()) expireAbandoned(entry);
+    return [...this.#entries].map(([url, { total, older, waiting, status, abandoned }]) => ({
       url,
       total: since(NONE, total),
       recent: since(older, total),
-      waiting,
+      waiting: waiting + (abandoned?.requests ?? 0),
       status,
     }));
   }
@@ -111,9 +117,21 @@ function isAbandoned(status: number, end: string): boolean {
   return (end[0] === 'C' || end[0] === 'c') && (status === 400 || (end[1] !== 'D' && end[1] !== 'L'));
 }
 
+function addAbandoned(entry: Entry): void {
+  entry.abandoned ??= { requests: 0, unfinishedAt: performance.now() + UNFINISHED_MS - SLOW_MS };
+  entry.abandoned.requests += 1;
+}
+
+function expireAbandoned(entry: Entry): void {
+  if (!entry.abandoned || performance.now() < entry.abandoned.unfinishedAt) return;
+  entry.total.unfinished += entry.abandoned.requests;
+  entry.abandoned = undefined;
+}
+
 function count(entry: Entry, status: number, isCutOff: boolean): void {
   const { total } = entry;
   entry.status = status;
+  entry.abandoned = undefined;
   total.responses += 1;
   if (status >= 500) total.errors += 1;
   else if (status >= 400) total.rejected += Number(!BLAMELESS.has(status));

@@ -6,6 +6,12 @@ local delays = {}
 
 local NOTICES = { { name = 'delayed', ms = 2000 }, { name = 'unfinished', ms = 15000 } }
 
+local function send(txn, event)
+  -- Over HTTP/2, the URI is absolute.
+  local path = txn.sf:capture_req_uri():gsub('^%a+://[^/]*', ''):match('^[^?]*')
+  txn:Info(table.concat({ event, txn.sf:srv_name(), txn.sf:capture_req_method(), path }, ' '))
+end
+
 local function report(txn)
   local sent = txn:get_var('txn.notices') or 0
   local notice = NOTICES[sent + 1]
@@ -14,15 +20,18 @@ local function report(txn)
   if not since then return txn:set_var('txn.sent_at', now) end
   if now - since < notice.ms then return end
   txn:set_var('txn.notices', sent + 1)
-  -- Over HTTP/2, the URI is absolute.
-  local path = txn.sf:capture_req_uri():gsub('^%a+://[^/]*', ''):match('^[^?]*')
-  txn:Info(table.concat({ notice.name, txn.sf:srv_name(), txn.sf:capture_req_method(), path }, ' '))
+  send(txn, notice.name)
+end
+
+-- A client that leaves between the two notices aborts its request, which would hide a release that hangs.
+local function report_if_abandoned(txn)
+  if txn:get_var('txn.notices') == 1 and txn.res:input() == 0 and not txn.req:may_recv() then send(txn, 'abandoned') end
 end
 
 -- Extends hung_nodes.watch, which yields for as long as the request waits at its first node.
 function delays.watch(txn)
   local result = hung_nodes.watch(txn)
-  if result == act.YIELD then report(txn) end
+  if result == act.YIELD then report(txn) else report_if_abandoned(txn) end
   return result
 end
 
