@@ -183,7 +183,9 @@ describe('a client that leaves', () => {
     const leave = await startCurl('--http1.1 https://node.internal/uvicorn/hung');
     await until('the request to be delayed', async () => (await counts())?.waiting === 1);
     await leave();
-    const { waiting, total } = await until('its log line', counts, { accept: (url) => url?.total.slow === 1 });
+    const { waiting, total } = await until('its log line', counts, {
+      accept: (url) => url?.total.slow === 1,
+    });
     expect(waiting + (total.unfinished ?? 0)).toBe(1);
   });
 

@@ -29,7 +29,7 @@ import { bufferSizes, DEFAULT_HTTP2_WINDOW_KB, DEFAULT_MAX_HEADER_KB } from './b
 import { withPortHolders } from './held-binds.ts';
 import { acceptsNamedPorts, withNamedPorts } from './named-binds.ts';
 import { serverWords } from './server-words.ts';
-import type { TemplateSource } from './templates.ts';
+import { builtInTemplate, type TemplateSource } from './templates.ts';
 
 export interface ConfigurationValues {
   readonly servers: readonly Server[];
@@ -144,6 +144,8 @@ interface TemplateValues
   readonly httpsPort: number;
   readonly statsPort: number;
   readonly serverStateFile: string;
+  /** False for every custom template, unless it is an exact copy. */
+  readonly isBuiltIn: boolean;
   /** Only for the partial `servers`. */
   readonly omitServers: boolean;
 }
@@ -181,7 +183,7 @@ export function makeConfiguration(
 ): Configuration {
   const { file } = template;
   const names = [...values.sections].sort();
-  const all = templateValues(values, names);
+  const all = templateValues(template, values, names);
   const compiled = compile(template);
   const body = compiled.render(all);
   if (!/^(backend|listen)\s+web\b/m.test(body)) {
@@ -233,7 +235,7 @@ export function addArguments(
 ): string {
   const servers = [{ ...server, mode: 'ready' as const }];
   const names = [...new Set([WEB, server.backend])].sort();
-  const values = templateValues({ ...settings, servers, sections: new Set(names) }, names);
+  const values = templateValues(template, { ...settings, servers, sections: new Set(names) }, names);
   const ownSection = `backend ${server.backend}\n${serverLines.render({ servers: servers.map(serverValues) })}`;
   // A template may give its servers other names.
   const words =
@@ -247,6 +249,7 @@ const serverLines = compileTemplate<{ servers: readonly ServerValues[] }>(SERVER
 });
 
 function templateValues(
+  template: TemplateSource,
   {
     servers,
     sections: _,
@@ -309,6 +312,7 @@ function templateValues(
     httpsPort: HTTPS_PORT,
     statsPort: STATS_PORT,
     serverStateFile: SERVER_STATE_FILE,
+    isBuiltIn: template.text === builtInTemplate.text,
     omitServers: false,
   };
 }

@@ -44,13 +44,11 @@ export class PortHolderDirectory extends HolderDirectory<PortHolders> {
     const stampOf = async (file: string) => (await stat(join(path, file))).mtimeMs;
     const find = (ports: readonly HeldPort[]) =>
       Promise.all(
-        ports
-          .filter(exists)
-          .map(async ({ port, holder }) => ({
-            port,
-            socket: join(path, holder),
-            stamp: await stampOf(holder),
-          })),
+        ports.filter(exists).map(async ({ port, holder }) => ({
+          port,
+          socket: join(path, holder),
+          stamp: await stampOf(holder),
+        })),
       );
     const direct = await find(this.#held.filter((each) => !isShared(each)));
     const holders = await find(this.#linked);
