@@ -214,7 +214,7 @@ it('a response can have almost 48 KiB of headers', async () => {
 it('variables allow half-closing clients, and set the HTTP/2 window', async () => {
   const other = await startBalancer('other', {
     ROLLCALL_ABORT_ON_CLOSE: 'off',
-    ROLLCALL_HTTP2_WINDOW_KB: '64',
+    ROLLCALL_UPLOAD_WINDOW_KB: '64',
   });
   for (const service of Object.keys(NODE_SERVICES)) {
     const socket = connect(other.container.port(80), '127.0.0.1');

@@ -1,6 +1,6 @@
 import { type ConfigOf, integer, oneOf, parsed } from '@rollcall/handler';
 import { parseNetworks } from '@rollcall/service-settings';
-import { DEFAULT_HTTP2_WINDOW_KB, DEFAULT_MAX_HEADER_KB } from './configuration/buffers.ts';
+import { DEFAULT_MAX_HEADER_KB, DEFAULT_UPLOAD_WINDOW_KB } from './configuration/buffers.ts';
 import { type HeldPort, parseHeldPorts } from './held-ports/parse.ts';
 import { httpsVariables } from './https/variables.ts';
 import { DEFAULT_TEMPLATE_FILE } from './paths.ts';
@@ -75,10 +75,10 @@ export const variables = {
     min: 8,
     max: 256,
   }),
-  http2WindowKb: integer({
-    name: 'ROLLCALL_HTTP2_WINDOW_KB',
+  uploadWindowKb: integer({
+    name: 'ROLLCALL_UPLOAD_WINDOW_KB',
     about: 'How much an HTTP/2 client can upload per round trip, in KiB',
-    fallback: DEFAULT_HTTP2_WINDOW_KB,
+    fallback: DEFAULT_UPLOAD_WINDOW_KB,
     min: 64,
     max: 65_536,
   }),

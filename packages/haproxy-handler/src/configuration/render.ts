@@ -25,7 +25,7 @@ import {
 import { HTTPS_PORT, STATS_PORT, WEB_PORT } from '../ports.ts';
 import { NATIVE_REMOVED_HEADERS, NATIVE_SET_HEADERS } from '../routes/native-settings.ts';
 import { endpoint, isTcp, type Server, serviceOf, WEB } from '../server.ts';
-import { bufferSizes, DEFAULT_HTTP2_WINDOW_KB, DEFAULT_MAX_HEADER_KB } from './buffers.ts';
+import { bufferSizes, DEFAULT_MAX_HEADER_KB, DEFAULT_UPLOAD_WINDOW_KB } from './buffers.ts';
 import { withPortHolders } from './held-binds.ts';
 import { acceptsNamedPorts, withNamedPorts } from './named-binds.ts';
 import { serverWords } from './server-words.ts';
@@ -60,7 +60,7 @@ export interface ConfigurationValues {
   /** The size limit for a request's URL and headers, in KiB. Default 32. */
   readonly maxHeaderKb?: number;
   /** How much an HTTP/2 client can upload per round trip, in bytes. Default 4 MiB. */
-  readonly http2WindowBytes?: number;
+  readonly uploadWindowBytes?: number;
   /** Whether a request is aborted when its client closes the connection, even if only for sending. Default true. */
   readonly abortOnClose?: boolean;
   /** The port for public HTTP. Default 80. */
@@ -280,7 +280,7 @@ function templateValues(
     sticky: true,
     splice: true,
     abortOnClose: true,
-    http2WindowBytes: DEFAULT_HTTP2_WINDOW_KB * 1024,
+    uploadWindowBytes: DEFAULT_UPLOAD_WINDOW_KB * 1024,
     webPort: WEB_PORT,
     ...rest,
     ...backendValues(WEB, backends.get(WEB) ?? []),

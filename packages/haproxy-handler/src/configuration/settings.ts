@@ -43,7 +43,7 @@ export async function configurationSettings(
     accessLog,
     waitSeconds,
     maxHeaderKb,
-    http2WindowBytes: config.http2WindowKb * 1024,
+    uploadWindowBytes: config.uploadWindowKb * 1024,
     abortOnClose: config.abortOnClose === 'on',
     ...(servesNames(config) && { webPort: PUBLIC_WEB_PORT }),
     ...(acmeThumbprint !== undefined && {
