@@ -42,6 +42,7 @@ export default backendRole({
   name: 'app',
   port: PORT,
   mayBeWorker: true,
+  job: app.name,
   check: 'tcp',
   services: [app],
   variables: { command, entrypoint },

@@ -33,6 +33,7 @@ export { describeProblem, startCommand } from './cluster/overview/problem.ts';
 export { readOverview } from './cluster/overview/read-overview.ts';
 export { type ServiceLine, serviceLines, tcpPortsOf } from './cluster/overview/services.ts';
 export { markPending, NO_RELEASE, pendingRelease } from './cluster/pending.ts';
+export { readJob, readJobs, runJobNow, type ScheduledJob, setJobPaused } from './cluster/scheduled-jobs.ts';
 export {
   collectSecrets,
   type GivenSecrets,
@@ -260,6 +261,7 @@ export { isReleaseName, releaseName, shortImage } from './model/release-name.ts'
 export type { Entry, RunOptions, SecretFile } from './model/run-options.ts';
 export { type RunSettings, type Ulimit, withoutRunSettings } from './model/run-settings.ts';
 export { safeOrder } from './model/safe-order.ts';
+export { hasSchedule, jobVariables, scheduleMounts, scheduleVariables } from './model/schedule.ts';
 export { serverName } from './model/server-name.ts';
 export {
   BALANCERS_ALIAS,

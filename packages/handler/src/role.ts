@@ -32,6 +32,8 @@ export interface Role<V extends Variables = Variables> {
    * undefined if the node is not a backend in this configuration; it then announces the role's name.
    */
   backendTags?(config: ConfigOf<V>, before?: Before): BackendAnnouncement | undefined;
+  /** Names the services that do not start with the node, because the role runs them with `Supervisor.runOnce`. */
+  onDemand?(config: ConfigOf<V>): readonly string[];
   start(context: Context<ConfigOf<V>>): RunningRole | Promise<RunningRole>;
 }
 

@@ -1,5 +1,5 @@
 import { closeSync, constants, existsSync, openSync, readdirSync, statSync, writeSync } from 'node:fs';
-import { readdir, readFile, rm } from 'node:fs/promises';
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { SupervisionError } from './errors.ts';
@@ -57,11 +57,11 @@ export class Supervisor {
     this.#scandir = scandir;
   }
 
-  /** Starts the services that have `waits` set. Idempotent. */
-  async begin(): Promise<void> {
+  /** Starts the services that have `waits` set, except for those that are left to `runOnce`. Idempotent. */
+  async begin(onDemand: readonly string[] = []): Promise<void> {
     try {
-      const dirs = serviceNames(await readdir(this.#scandir)).map((name) => join(this.#scandir, name));
-      await Promise.all(dirs.map((dir) => this.#beginOne(dir)));
+      const names = serviceNames(await readdir(this.#scandir)).filter((name) => !onDemand.includes(name));
+      await Promise.all(names.map((name) => this.#beginOne(join(this.#scandir, name))));
     } catch (cause) {
       throw controlFailed(`Cannot start the waiting services in ${this.#scandir}`, cause);
     }
@@ -103,6 +103,30 @@ export class Supervisor {
     await run('s6-svwait', ['-D', dir], { signal }).catch((cause) => {
       if (!signal.aborted) throw controlFailed(`Cannot wait for ${name}`, cause);
     });
+  }
+
+  /**
+   * Starts a service that `begin` has left waiting, and resolves when all its processes have exited. s6 does not
+   * restart it.
+   *
+   * @param signal stops the service, as `down` does
+   * @returns how it exited; undefined if it was stopped
+   */
+  async runOnce(name: string, signal: AbortSignal): Promise<ServiceStatus['ended']> {
+    const dir = this.#dir(name);
+    await this.#untilSupervised(dir);
+    // A stop removes this mark. Without it, the next one would take the `down` file to mean that the signal was sent.
+    if (!existsSync(join(dir, WAITS))) await writeFile(join(dir, WAITS), '');
+    try {
+      // This subscribes before the start, so it cannot miss a quick exit.
+      await run('s6-ftrig-listen1', [join(dir, 'event'), 'D', 's6-svc', '-o', dir], { signal });
+    } catch (cause) {
+      await this.down(name);
+      await this.#run('s6-svwait', ['-D', dir]);
+      if (signal.aborted) return undefined;
+      throw controlFailed(`Cannot run ${name}`, cause);
+    }
+    return (await this.status(name)).ended;
   }
 
   /** Restarts a service without waiting for it to come up. */

@@ -38,6 +38,7 @@ export default backendRole({
   name: 'webapp',
   port: PORT,
   mayBeWorker: true,
+  job: app.name,
   check: '/',
   services: [app],
   variables: { command },

@@ -4,6 +4,7 @@ import {
   CliError,
   type Environment,
   graceVariables,
+  jobVariables,
   MAX_NODES,
   NO_PORT,
   type RunSettings,
@@ -30,6 +31,7 @@ import {
 } from './keys.ts';
 import { type Problem, parseValidKeys } from './problems.ts';
 import { resolveReferences } from './references.ts';
+import { jobEnvironment } from './schedule.ts';
 import { fileSources } from './secret-files.ts';
 
 /** Records a problem with a key of the service. */
@@ -69,6 +71,9 @@ export function compileService(name: string, project: ProjectKeys, isJob: boolea
   if (isJob) reject(EXTENSION, 'is not allowed in a job that must complete: remove it');
   const [keys, own] = [parse(nodeKeys, definition, at), parse(serviceExtension, given, [...at, EXTENSION])];
   const base = keys && common(name, keys, project, reject);
+  // An invalid schedule is missing from `own`, and has been reported.
+  if (base && own && !problems.some(({ path }) => path.at(-1) === 'schedule'))
+    checkSchedule(base, own, reject);
   return { service: base && keys && own && nodeService(base, keys, own, reject), problems };
 }
 
@@ -146,14 +151,30 @@ export function hasStaticAddress({ spec }: AppService): boolean {
   return spec.extras?.networks?.some(({ ipv4, ipv6, mac }) => ipv4 ?? ipv6 ?? mac) ?? false;
 }
 
+function checkSchedule({ spec, count }: AppService, own: ServiceExtension, reject: Reject): void {
+  for (const { name } of Object.values(jobVariables).filter((each) => each.name in spec.env))
+    reject(`environment.${name}`, `is not allowed: use schedule, timezone and timeout under ${EXTENSION}`);
+  if (own.schedule === undefined) {
+    for (const key of (['timezone', 'timeout'] as const).filter((each) => own[each] !== undefined))
+      reject(`${EXTENSION}.${key}`, 'needs a schedule: add one, or remove this key');
+    return;
+  }
+  const serving = { route: own.route?.length, port: own.port && own.port !== NO_PORT, check: own.check };
+  for (const [key] of Object.entries(serving).filter(([, isSet]) => isSet))
+    reject(`${EXTENSION}.${key}`, 'is not allowed with a schedule, because a job serves no requests');
+  if (count > 1) reject('', `has ${count} replicas, but a scheduled job runs once: remove them`);
+}
+
 function nodeService(base: AppService, keys: NodeKeys, own: ServiceExtension, reject: Reject): AppService {
   const { route: routes = [], 'before-deploy': beforeDeploy = [], set = [] } = own;
-  const env = nodeVariables(base.spec.env, keys, own);
+  const env = { ...nodeVariables(base.spec.env, keys, own), ...jobEnvironment(own, keys.stop_grace_period) };
+  // A job often inherits the health check of a server, which nothing could pass between two runs.
+  const { healthcheck, ...jobExtras } = base.spec.extras ?? {};
   if (env['ROLLCALL_SERVICE'] !== undefined)
     reject('environment.ROLLCALL_SERVICE', 'is not allowed: the service has its own name');
   if (env['ROLLCALL_ROUTE'] !== undefined)
     reject('environment.ROLLCALL_ROUTE', `is not allowed: use ${EXTENSION}.route`);
-  if (env['ROLLCALL_PORT'] === NO_PORT && routes.length > 0)
+  if (env['ROLLCALL_PORT'] === NO_PORT && routes.length > 0 && !own.schedule)
     reject(`${EXTENSION}.route`, 'is not allowed for a worker (port: none)');
   if (env['ROLLCALL_PORT'] === NO_PORT && hasStaticAddress(base))
     reject('networks', `cannot give a worker's nodes one address: remove it, or remove ${EXTENSION}`);
@@ -171,7 +192,7 @@ function nodeService(base: AppService, keys: NodeKeys, own: ServiceExtension, re
       ...base.spec,
       env,
       extras: {
-        ...base.spec.extras,
+        ...(own.schedule ? jobExtras : base.spec.extras),
         ...(order && { updateOrder: order }),
         // In Compose, 0 means all at once.
         ...(parallelism !== undefined && { updateParallelism: parallelism || MAX_NODES }),

@@ -13,6 +13,7 @@ import type { SwarmSettings } from '@rollcall/drivers';
 import * as v from 'valibot';
 import { mountDecisions, serverDirectory } from '../mounts/decisions.ts';
 import type { Problem } from './problems.ts';
+import { scheduleKeys } from './schedule.ts';
 import { boolean, integer, isMapping, mapping, mappingAt, port, scalar, text, texts } from './values.ts';
 
 export const EXTENSION = 'x-rollcall';
@@ -173,7 +174,7 @@ const settings = v.pipe(
 );
 
 export const serviceExtension = mapping(
-  { route, port: appPort, check, 'before-deploy': command, set: settings, plain: boolean },
+  { route, port: appPort, check, 'before-deploy': command, set: settings, plain: boolean, ...scheduleKeys },
   true,
 );
 

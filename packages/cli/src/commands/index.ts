@@ -6,6 +6,7 @@ import { drain } from './drain.ts';
 import { exec } from './exec.ts';
 import { images } from './images.ts';
 import { init } from './init.ts';
+import { jobs } from './jobs.ts';
 import { logs } from './logs.ts';
 import { maintenance } from './maintenance.ts';
 import { type Command, commandName } from './parser/command.ts';
@@ -25,7 +26,7 @@ import { wrap } from './wrap.ts';
 /** The commands in the order of the help. */
 export const commandGroups: Readonly<Record<string, readonly Command[]>> = {
   'Everyday commands': [deploy, up, ps, logs, releases, rollback, scale, why, down],
-  'Container commands': [run, exec, restart],
+  'Container commands': [run, exec, restart, jobs],
   'Traffic commands': [drain, maintenance, add, remove],
   'Setup commands': [init, upgrade, wrap, images, render, completion],
 };

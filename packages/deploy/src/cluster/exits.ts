@@ -4,6 +4,7 @@ import type { ContainerLife, Engine } from '../engine/engine.ts';
 import { execProgram } from '../engine/exec-program.ts';
 import type { FoundContainer } from '../model/container.ts';
 import type { CliErrorCode } from '../model/errors.ts';
+import { hasSchedule } from '../model/schedule.ts';
 import { NO_PORT } from '../model/service-variables.ts';
 import type { ReadStatus } from './node-status.ts';
 import { outOfMemoryKills } from './out-of-memory.ts';
@@ -51,9 +52,11 @@ export async function readAllExits(
 
 async function readExits(
   engine: Engine,
-  { id }: FoundContainer,
+  { id, spec }: FoundContainer,
   service: string,
 ): Promise<Exits | undefined> {
+  // The app of a job exits after every run.
+  if (service === 'app' && hasSchedule(spec)) return undefined;
   const result = await execProgram(engine, id, 's6-svdt', [`${LIVE_SCANDIR}/${service}`]);
   return parseExits(service, result?.stdout ?? '');
 }

@@ -1,5 +1,6 @@
 /** The volumes and host directories in which apps keep their data. */
 import { posix } from 'node:path';
+import { SCHEDULE_DIRECTORY } from '@rollcall/backend';
 
 /** A volume or a directory of the host, mounted in a container. */
 export interface Mount {
@@ -34,7 +35,8 @@ export function isAnonymous({ type, source }: Mount): boolean {
 
 /** Whether the volume is Rollcall's own, and so is removed with the last container that has it. */
 export function isRuntimeVolume(mount: Mount): boolean {
-  if (mount.type === 'volume' && [HOLDER_SOCKETS, GATEWAY_DIRECTORY].includes(mount.path)) return true;
+  if (mount.type === 'volume' && [HOLDER_SOCKETS, GATEWAY_DIRECTORY, SCHEDULE_DIRECTORY].includes(mount.path))
+    return true;
   return isAnonymous(mount) && RUNTIME_PATHS.includes(mount.path);
 }
 

@@ -1,6 +1,7 @@
 import { type FoundContainer, isLive, type Spec } from './container.ts';
 import type { Mount } from './mounts.ts';
 import type { Order } from './order.ts';
+import { hasSchedule } from './schedule.ts';
 
 /**
  * The writable mounts that no other running node of the service has. An app may rely on being alone there, as a
@@ -23,11 +24,13 @@ export function exclusiveMounts(node: FoundContainer, nodes: readonly FoundConta
 export function safeOrder(
   old: readonly FoundContainer[],
   nodes: readonly FoundContainer[],
-  next?: Pick<Spec, 'extras'>,
+  next?: Partial<Pick<Spec, 'env' | 'extras'>>,
 ): Order {
   const specs = [...old.map(({ spec }) => spec), ...(next ? [next] : [])];
   const configured = specs.map((spec) => spec?.extras?.updateOrder);
   if (configured.includes('stop-first')) return 'stop-first';
   if (configured.every((order) => order === 'start-first')) return 'start-first';
+  // The nodes of a job take turns by themselves.
+  if (specs.every(hasSchedule)) return 'start-first';
   return old.some((each) => exclusiveMounts(each, nodes).length > 0) ? 'stop-first' : 'start-first';
 }

@@ -5,6 +5,7 @@ import { isAnonymous } from '../model/mounts.ts';
 import { byNumber, type Names } from '../model/names.ts';
 import { currentPrefix, groupBySlot, type Slot } from '../model/nodes.ts';
 import { safeOrder } from '../model/safe-order.ts';
+import { hasSchedule } from '../model/schedule.ts';
 import { type Batch, inBatches, withCanary } from './batches.ts';
 import { whyOutdated } from './changes.ts';
 import type { Observed } from './observe.ts';
@@ -57,7 +58,8 @@ export function planNodes(
     .sort((a, b) => Number(isServing(b)) - Number(isServing(a)));
   // A node that does not run is replaced, not just removed, when its successor has to inherit its volumes.
   const outdated = slots.filter(
-    ({ first }) => !isCurrent(first) && (isLive(first) || first.mounts.some(isAnonymous)),
+    ({ first }) =>
+      !isCurrent(first) && (isLive(first) || first.mounts.some(isAnonymous) || hasSchedule(first.spec)),
   );
   const staying = current.slice(0, count);
   // Going back to a stopped node is a replacement, too, if it must not run alongside the one that took its slot.

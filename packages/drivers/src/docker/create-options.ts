@@ -10,6 +10,7 @@ import {
   type Published,
   type RunSettings,
   type Spec,
+  scheduleMounts,
   shortId,
   stopSeconds,
   variablesOf,
@@ -35,6 +36,7 @@ export function createOptions(cluster: string, container: DesiredContainer, defa
   const volumes = [
     ...Object.values({ ...spec.volumes, ...container.inheritedVolumes }),
     ...certificateMounts(cluster, published),
+    ...scheduleMounts(cluster, container),
     ...ports.volumes,
   ];
   const { Volumes, Binds, Tmpfs } = mounts(volumes, spec, defaults.writableDirectories);

@@ -1,6 +1,6 @@
 /** A cluster on a Docker Swarm. See docs/internals/swarm.md. */
 
-import { msg, releaseName, type Spec, suggest } from '@rollcall/deploy';
+import { hasSchedule, msg, releaseName, type Spec, suggest } from '@rollcall/deploy';
 import * as v from 'valibot';
 import { whyCopyPins } from './mounted-files.ts';
 
@@ -109,6 +109,7 @@ export function whyPinned(spec: Spec, imageVolumes: readonly string[]): string |
   if (volume !== undefined) return `it has a volume at ${volume}`;
   // A host that is cut off keeps its task running while Swarm starts another.
   if (extras.updateOrder === 'stop-first') return 'its nodes must not overlap (stop-first)';
+  if (hasSchedule(spec)) return 'it has a schedule';
   if (networks.length > 0) return `it uses the network ${networks[0]}`;
   const local = extras.networks?.find(({ definition }) => definition?.driver);
   if (local) return `it uses the network ${local.network}`;

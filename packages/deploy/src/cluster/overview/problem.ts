@@ -9,6 +9,7 @@ import { exitsText, readAllExits, timesText } from '../exits.ts';
 import { hasFinished } from '../finished.ts';
 import type { ReadStatus } from '../node-status.ts';
 import { outOfMemoryNotes } from '../out-of-memory.ts';
+import { jobProblems } from '../scheduled-jobs.ts';
 
 /** An out-of-memory kill remains a problem for a day, even if the app was restarted at once. */
 const OUT_OF_MEMORY_SHOWN_MS = 86_400_000;
@@ -35,9 +36,10 @@ export async function describeProblem(
   }
   if (status) {
     const kills = outOfMemoryNotes(status, Date.now() - OUT_OF_MEMORY_SHOWN_MS);
-    if (status.problem === undefined) return kills[0];
+    const runs = jobProblems(status, Date.now());
+    if (status.problem === undefined) return [...runs, ...kills].join('; ') || undefined;
     const exits = await readAllExits(engine, container, status);
-    return [status.problem, ...kills, ...exits.map(exitsText)].join('; ');
+    return [status.problem, ...runs, ...kills, ...exits.map(exitsText)].join('; ');
   }
   const life = inspected ?? (await engine.life(id));
   if (container.role === 'plain') return plainProblem(container, life);

@@ -5,6 +5,7 @@ import { msg, suggest } from '../../model/message.ts';
 import type { Mount } from '../../model/mounts.ts';
 import { ONE_OFF_LABEL } from '../../model/one-off.ts';
 import { exclusiveMounts } from '../../model/safe-order.ts';
+import { hasSchedule } from '../../model/schedule.ts';
 import { allContainers, type Cluster } from '../cluster.ts';
 import type { Overview } from './overview.ts';
 
@@ -16,7 +17,7 @@ export function secondWriterProblems(cluster: Snapshot): Overview['problems'] {
     (each) => isLive(each) && each.role !== 'balancer' && each.mounts.some(({ isWritable }) => isWritable),
   );
   return writers.flatMap((container) => {
-    if (container.spec?.extras?.updateOrder === 'start-first') return [];
+    if (container.spec?.extras?.updateOrder === 'start-first' || hasSchedule(container.spec)) return [];
     const peers = writers.filter(({ service }) => service === container.service);
     const earlier = writers.filter((each) => isSameProgram(each, container) && isBefore(each, container));
     return exclusiveMounts(container, peers).flatMap((mount) => {

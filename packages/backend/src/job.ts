@@ -1,0 +1,96 @@
+import { once } from 'node:events';
+import type { Context, DrainBudget, RunningRole } from '@rollcall/handler';
+import { type Run, Scheduler, type ScheduleStatus } from '@rollcall/schedule';
+import { type JobConfig, SCHEDULE_DIRECTORY } from './job-variables.ts';
+import type { BackendConfig } from './variables.ts';
+import type { WorkerStatus } from './worker.ts';
+
+export interface JobStatus extends Pick<WorkerStatus, 'service' | 'state' | 'hasEnded'> {
+  /** Absent until the node has read its volume. */
+  readonly schedule?: ScheduleStatus;
+}
+
+type JobContext = Context<BackendConfig & JobConfig>;
+
+/**
+ * A node that runs its app at cron times. To a deploy it is a worker, whose drain waits for the current run. A failed
+ * run leaves it healthy and ready, or else the deploy of a fix would fail too.
+ */
+export class Job implements RunningRole {
+  readonly #context: JobContext;
+  readonly #app: string;
+  readonly #scheduler: Scheduler;
+  #schedule: ScheduleStatus | undefined;
+  #isDraining: boolean;
+  #isRunning = false;
+
+  /** @param app the s6 service that each run starts */
+  static async start(context: JobContext, app: string, cron: string): Promise<Job> {
+    // The run of a previous handler has lost its lock and its timeout.
+    if (context.before) await context.services.down(app);
+    return new Job(context, app, cron);
+  }
+
+  private constructor(context: JobContext, app: string, cron: string) {
+    this.#context = context;
+    this.#app = app;
+    this.#isDraining = context.before?.isDraining ?? false;
+    this.#scheduler = new Scheduler({
+      cron,
+      timezone: context.config.scheduleTimezone,
+      timeoutMs: context.config.scheduleTimeoutSeconds * 1000,
+      directory: SCHEDULE_DIRECTORY,
+      task: (signal, run) => this.#run(signal, run),
+      onStatus: (status) => {
+        this.#schedule = status;
+        context.healthy(status.error && `it starts no runs, because it cannot record them: ${status.error}`);
+      },
+    });
+    if (!this.#isDraining) this.#scheduler.start();
+  }
+
+  async drain({ signal, canceled }: DrainBudget): Promise<void> {
+    this.#isDraining = true;
+    const drained = this.#scheduler.drain();
+    const over = canceled ? AbortSignal.any([signal, canceled]) : signal;
+    if (!over.aborted) await Promise.race([drained, once(over, 'abort')]);
+  }
+
+  async undrain(): Promise<void> {
+    this.#isDraining = false;
+    this.#scheduler.start();
+  }
+
+  status(): JobStatus {
+    const schedule = this.#schedule;
+    const readiness = schedule && schedule.error === undefined ? 'ready' : 'starting';
+    return {
+      service: this.#context.config.service,
+      state: this.#isDraining ? 'draining' : readiness,
+      hasEnded: this.#isDraining && !this.#isRunning,
+      ...(schedule && { schedule }),
+    };
+  }
+
+  async close(): Promise<void> {
+    await this.#scheduler.close();
+  }
+
+  async #run(signal: AbortSignal, { number }: Run): Promise<void> {
+    const { services, log } = this.#context;
+    log.info(`run ${number} started`);
+    this.#isRunning = true;
+    try {
+      const ended = await services.runOnce(this.#app, signal);
+      if (!ended) throw new Error('it did not finish in time');
+      if ('signal' in ended) throw new Error(`killed by ${ended.signal}`);
+      if (ended.exitCode !== 0) throw new Error(`exit code ${ended.exitCode}`);
+      log.info(`run ${number} succeeded`);
+    } catch (error) {
+      log.error(`run ${number} failed: ${(error as Error).message}`);
+      throw error;
+    } finally {
+      this.#isRunning = false;
+    }
+  }
+}
