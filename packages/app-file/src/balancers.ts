@@ -101,7 +101,7 @@ export async function balancerSpecs(
 }
 
 /** @param kept TCP ports to publish besides those of the app's routes */
-function firstPorts(app: App, kept: readonly number[]): Published {
+export function firstPorts(app: App, kept: readonly number[]): Published {
   const keys = app.cluster;
   const isSingleHost = !multiHostRules(keys);
   const defaults = serverName(keys.host) === undefined && isSingleHost ? undefined : SERVER_DEFAULTS;

@@ -7,9 +7,13 @@ export { type PreparedImage, type PreparedImages, prepareImages } from './images
 export { initAppFile } from './init/init.ts';
 export { recordMounts } from './init/record-mounts.ts';
 export { remainingProblems } from './init/remaining-problems.ts';
-export { type ClusterLocation, locateCluster } from './locate.ts';
+export { type ClusterLocation, type ClusterSelection, locateCluster, locatePreview } from './locate.ts';
 export { findData } from './mounts/find-data.ts';
 export { placeMounts } from './mounts/place.ts';
+export { missingPreviewData } from './preview/data.ts';
+export { placePreview, previewExpiry } from './preview/isolate.ts';
+export { withOwnNetworks } from './preview/networks.ts';
+export { type Preview, withPreview } from './preview/project.ts';
 export { deployer, readProvenance } from './provenance.ts';
 export { allProblems, readApp } from './read-app.ts';
 export { deployRisks, rollbackRisks } from './risks/deploy.ts';

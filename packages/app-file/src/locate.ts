@@ -1,12 +1,13 @@
 /** Finds the cluster that a command is for. */
 
-import { CliError, DEFAULT_CLUSTER, isClusterName } from '@rollcall/deploy';
+import { CliError, DEFAULT_CLUSTER, isClusterName, type PreviewId, previewId } from '@rollcall/deploy';
 import * as v from 'valibot';
 import { EXTENSION, engineHost, extensionOf } from './file/extension.ts';
 import { issueProblems } from './file/problems.ts';
 import { Project, type ProjectSession } from './file/project.ts';
 import { boolean, mappingAt } from './file/values.ts';
 import type { Selection } from './find-files.ts';
+import { placementProject } from './preview/env-file.ts';
 
 export interface ClusterLocation {
   readonly name: string;
@@ -19,6 +20,13 @@ export interface ClusterLocation {
   readonly directory?: string;
   /** Whether the app file protects the cluster, which the server may not know yet. */
   readonly isProtected?: boolean;
+  /** Set if the cluster has to be a preview. */
+  readonly preview?: PreviewId;
+}
+
+export interface ClusterSelection extends Selection {
+  readonly cluster: string | undefined;
+  readonly preview?: string | undefined;
 }
 
 interface Identity {
@@ -35,11 +43,36 @@ interface Identity {
  * @throws CliError `APP_FILE_INVALID`, `COMPOSE_ABSENT`, `COMPOSE_FAILED`, `USAGE`
  */
 export async function locateCluster(
-  selection: Selection & { readonly cluster: string | undefined },
+  selection: ClusterSelection,
   session: ProjectSession,
 ): Promise<ClusterLocation> {
-  const { cluster, file: files } = selection;
   const project = await Project.find(selection, session);
+  const { preview } = selection;
+  return await (preview === undefined
+    ? locateApp(project, selection)
+    : locatePreview(project, preview, selection));
+}
+
+/** The same for a preview of that cluster. */
+export async function locatePreview(
+  project: Project | undefined,
+  name: string,
+  selection: ClusterSelection,
+): Promise<ClusterLocation & { readonly preview: PreviewId }> {
+  if (!project && selection.cluster === undefined) {
+    throw new CliError('USAGE', `--preview needs a Compose file with ${EXTENSION}`, {
+      advice: "Run the command in the app's directory, or name the app with --cluster.",
+    });
+  }
+  const app = await locateApp(project && (await placementProject(project, name)), selection);
+  const preview = previewId(app.name, name);
+  return { ...app, name: preview.cluster, isProtected: false, preview };
+}
+
+async function locateApp(
+  project: Project | undefined,
+  { cluster, file: files }: ClusterSelection,
+): Promise<ClusterLocation> {
   if (!project) {
     if (files.length === 0)
       return { name: cluster ?? DEFAULT_CLUSTER, host: undefined, isFromFile: false, services: [] };

@@ -34,14 +34,17 @@ interface ReadApp {
 
 /**
  * @param name overrides the project's name
+ * @param adapt changes the output of `docker compose config`
  * @throws CliError `APP_FILE_INVALID`, `COMPOSE_FAILED`
  */
 export async function readApp(
   project: Project,
   name: string | undefined,
   progress: Progress,
+  adapt = (document: unknown) => document,
 ): Promise<ReadApp> {
-  const { document, warnings } = await readDocument(project, name);
+  const { document: resolved, warnings } = await readDocument(project, name);
+  const document = adapt(resolved);
   // The obsolete `version` key is harmless, unlike a variable that is not set.
   for (const warning of warnings.filter((each) => !/`version` is obsolete/.test(each)))
     progress.warn(warning);

@@ -27,6 +27,7 @@ export {
   workerState,
 } from './cluster/node-status.ts';
 export { outOfMemoryNotes } from './cluster/out-of-memory.ts';
+export { type AppSummary, readAppSummaries } from './cluster/overview/app-summary.ts';
 export type { HostLine } from './cluster/overview/hosts.ts';
 export type { MachineLine, NodeLine, Overview } from './cluster/overview/overview.ts';
 export { describeProblem, startCommand } from './cluster/overview/problem.ts';
@@ -294,6 +295,17 @@ export {
   UNRESOLVED,
   type Workload,
 } from './plan/workload.ts';
+export { PREVIEW_NAME_SYNTAX, type PreviewId, parsePreviewName, previewId } from './previews/name.ts';
+export {
+  clusterKind,
+  expiredPreviews,
+  forgetPreview,
+  PREVIEW_LABEL,
+  type PreviewRecord,
+  readPreviews,
+  recordPreview,
+  requireKind,
+} from './previews/records.ts';
 export { CheckPace } from './readiness/check-pace.ts';
 export { logExcerpt } from './readiness/log-excerpt.ts';
 export { notReady } from './readiness/not-ready.ts';

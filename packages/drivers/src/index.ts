@@ -52,6 +52,7 @@ export {
   requireDnsPort,
 } from './ports/balancer-ports.ts';
 export { dashboardPort } from './ports/dashboard-port.ts';
+export { openDashboardTunnel } from './ports/dashboard-tunnel.ts';
 export { usableBind } from './ports/dual-stack.ts';
 export { balancerPortUser, portUser } from './ports/port-user.ts';
 export type { SwarmSettings } from './swarm/model.ts';

@@ -172,6 +172,8 @@ function keepImage({ images }: MemoryHost, cluster: string, { imageId }: Desired
 function volumeEffects(host: MemoryHost): Effects<Engine['volumes']> {
   return {
     exists: (name) => host.volumes.has(name),
+    // No volume has labels here.
+    list: () => [],
     ensure: ({ name }) => host.writeVolume(name, {}),
     readFiles: (name) => new Map(Object.entries(host.volumes.get(name) ?? {})),
     writeFiles: (name, files) => host.writeVolume(name, Object.fromEntries(files)),

@@ -27,6 +27,8 @@ export interface AppVolume extends VolumeDefinition {
 
 export interface App {
   readonly name: string;
+  /** The app of which this is a preview. */
+  readonly previewOf?: string;
   readonly cluster: ClusterExtension;
   readonly services: readonly AppService[];
   readonly volumes: readonly AppVolume[];

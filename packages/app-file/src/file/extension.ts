@@ -12,6 +12,7 @@ import {
 import type { SwarmSettings } from '@rollcall/drivers';
 import * as v from 'valibot';
 import { mountDecisions, serverDirectory } from '../mounts/decisions.ts';
+import { previewKeys } from '../preview/keys.ts';
 import type { Problem } from './problems.ts';
 import { boolean, integer, isMapping, mapping, mappingAt, port, scalar, text, texts } from './values.ts';
 
@@ -96,6 +97,7 @@ export const clusterExtension = mapping(
     directory: serverDirectory,
     mounts: mountDecisions,
     swarm,
+    preview: previewKeys,
     https: boolean,
     http: port,
     'https-port': port,

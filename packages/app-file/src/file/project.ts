@@ -1,8 +1,16 @@
 /** A Compose project on disk. Compose itself merges and interpolates its files. */
-import { dirname } from 'node:path';
+import { existsSync } from 'node:fs';
+import { devNull } from 'node:os';
+import { dirname, join } from 'node:path';
 import { CliError, type Text } from '@rollcall/deploy';
 import { Compose } from '@rollcall/drivers';
-import { type ComposeFile, findComposeFiles, isAppFile, type Selection } from '../find-files.ts';
+import {
+  type ComposeFile,
+  type FoundFiles,
+  findComposeFiles,
+  isAppFile,
+  type Selection,
+} from '../find-files.ts';
 import { EXTENSION, extensionOf } from './extension.ts';
 import { mergedExtensions, withExtensions } from './merge.ts';
 import { invalidFile, type Problem, problemLines } from './problems.ts';
@@ -15,12 +23,25 @@ export interface ProjectSession {
   readonly directory?: string;
 }
 
+interface Origin extends Required<ProjectSession>, Pick<Selection, 'profile'> {
+  readonly found: FoundFiles;
+}
+
+interface Variation {
+  /** These replace `.env`, even if there are none. */
+  readonly envFiles: readonly string[];
+  /** Changes to the shell's variables. Undefined removes one. */
+  readonly variables: Readonly<Record<string, string | undefined>>;
+  /** The path of a file without `x-rollcall` that is merged last. */
+  readonly override?: string;
+}
+
 export class Project {
   readonly files: readonly ComposeFile[];
   readonly compose: Compose;
   /** Relative paths in the files are relative to this. */
   readonly directory: string;
-  readonly #workingDirectory: string;
+  readonly #origin: Origin;
 
   /**
    * @returns undefined if there is no Compose file, or it has no `x-rollcall`
@@ -28,18 +49,39 @@ export class Project {
    */
   static async find(selection: Selection, session: ProjectSession): Promise<Project | undefined> {
     const { signal, directory = process.cwd() } = session;
-    const { files, directory: found, envFiles } = await findComposeFiles(selection, directory);
+    const found = await findComposeFiles(selection, directory);
+    const { files, envFiles } = found;
     if (!isAppFile(files)) return undefined;
     const named = selection.file.length > 0 ? files.map(({ path }) => path) : [];
     const options = { profile: selection.profile, 'env-file': envFiles };
-    return new Project(files, await Compose.find(named, signal, found, options), directory);
+    const compose = await Compose.find(named, signal, found.directory, options);
+    return new Project(compose, { found, signal, directory, profile: selection.profile });
   }
 
-  private constructor(files: readonly ComposeFile[], compose: Compose, workingDirectory: string) {
-    this.files = files;
+  private constructor(compose: Compose, origin: Origin) {
+    this.files = origin.found.files;
     this.compose = compose;
-    this.directory = dirname(files[0]?.path ?? workingDirectory);
-    this.#workingDirectory = workingDirectory;
+    this.directory = dirname(this.files[0]?.path ?? origin.directory);
+    this.#origin = origin;
+  }
+
+  /** The absolute paths of the files from which Compose reads variables. Later ones take precedence. */
+  get envFiles(): readonly string[] {
+    const { envFiles, directory } = this.#origin.found;
+    const usual = [this.directory, directory].map((each) => join(each, '.env'));
+    return envFiles.length > 0 ? envFiles : [...new Set(usual)].filter(existsSync);
+  }
+
+  /** The same files with other variables. */
+  async variant({ envFiles, variables, override }: Variation): Promise<Project> {
+    const { signal, profile } = this.#origin;
+    const found = { ...this.#origin.found, envFiles: envFiles.length > 0 ? envFiles : [devNull] };
+    const paths = [...this.files.map(({ path }) => path), override ?? []].flat();
+    const options = { profile, 'env-file': found.envFiles, variables };
+    return new Project(await Compose.find(paths, signal, found.directory, options), {
+      ...this.#origin,
+      found,
+    });
   }
 
   /**
@@ -78,11 +120,16 @@ export class Project {
 
   /** Returns a variable as Compose sees it: from the shell, or else from the project's `.env`. */
   async variable(name: string): Promise<string | undefined> {
-    const { services } = await this.#resolve({
-      services: { probe: { image: 'probe', environment: [name] } },
-    });
-    const value = mappingAt(mappingAt(mappingAt(services)['probe'])['environment'])[name];
-    return value === undefined || value === null ? undefined : String(value);
+    return (await this.variables([name]))[name];
+  }
+
+  /** The same for several variables. It omits those that are not set. */
+  async variables(names: readonly string[]): Promise<Record<string, string>> {
+    const { services } = await this.#resolve({ services: { probe: { image: 'probe', environment: names } } });
+    const values = Object.entries(mappingAt(mappingAt(mappingAt(services)['probe'])['environment']));
+    return Object.fromEntries(
+      values.flatMap(([name, value]) => (value === null ? [] : [[name, String(value)]])),
+    );
   }
 
   /** Has Compose interpolate a document with this project's variables. */
@@ -114,7 +161,7 @@ export class Project {
 
   /** Describes each problem with its file, service and key. */
   describe(problems: readonly Problem[]): Text[] {
-    return problemLines(problems, this.files, this.#workingDirectory);
+    return problemLines(problems, this.files, this.#origin.directory);
   }
 
   /** @throws CliError `APP_FILE_INVALID` unless there are no problems */

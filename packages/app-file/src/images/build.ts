@@ -37,6 +37,8 @@ export interface BuildSite {
   readonly recorded: readonly BuildRecord[];
   /** Whether to build every image, without a cache. */
   readonly rebuilds: boolean;
+  /** A preview is never pushed, because its `image` is production's name. */
+  readonly isPreview?: boolean;
   /** The cluster's engine. */
   readonly engine: Engine;
   /** The engine that `docker` uses, unless there is none or it is the cluster's. */

@@ -40,6 +40,9 @@ import { defineCommand } from './parser/command.ts';
 
 const SIDECAR_IMAGE = 'rollcall/sidecar';
 
+/** A preview runs only what its file describes. */
+const { preview, ...appOptions } = clusterOptions;
+
 export const add = defineCommand({
   usage: 'add <container>',
   summary: 'Add a running container to the cluster',
@@ -82,7 +85,7 @@ export const add = defineCommand({
     }),
     'ready-limit': readyTimeout,
     'dry-run': dryRun,
-    ...clusterOptions,
+    ...appOptions,
   },
   examples: [
     ['Send requests to port 8080 of the container shop', 'rollcall add shop --port 8080 --check /health'],

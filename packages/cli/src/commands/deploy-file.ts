@@ -7,20 +7,29 @@ import {
   deployRisks,
   desiredApp,
   findData,
+  missingPreviewData,
   type PreparedImage,
   type PreparedImages,
+  type Preview,
   type Project,
   placeMounts,
+  placePreview,
   prepareImages,
+  previewExpiry,
   readApp,
   readProvenance,
+  withOwnNetworks,
   withUsableBind,
 } from '@rollcall/app-file';
 import {
   clientAddressWarnings,
   containersOf,
+  type Driver,
   type Engine,
   History,
+  readPreviews,
+  recordPreview,
+  requireKind,
   serviceContainers,
 } from '@rollcall/deploy';
 import { upgradeWarnings, warnIfUpgradeDue } from '@rollcall/drivers';
@@ -29,6 +38,7 @@ import { createPaint } from '../output/text.ts';
 import { type ChangeOptions, change, type Intent } from './change.ts';
 import { connectToDriver } from './open-cluster.ts';
 import type { CommandHost } from './parser/command.ts';
+import { expirePreviews } from './remove-previews.ts';
 
 export interface FileDeployOptions extends ChangeOptions {
   readonly cluster: string | undefined;
@@ -40,24 +50,38 @@ export async function deployFile(
   project: Project,
   options: FileDeployOptions,
   host: CommandHost,
+  preview?: Preview,
 ): Promise<void> {
   const { stdout, progress, directory = process.cwd() } = host;
-  const paint = createPaint(stdout);
-  const { app, document, contents } = await readApp(project, options.cluster, progress);
+  const { app, document, contents } = await readApp(
+    project,
+    options.cluster,
+    progress,
+    preview && withOwnNetworks,
+  );
   const checkout = await Checkout.read(project.directory);
   const provenance = await readProvenance(project, checkout);
   const location = { name: app.name, host: app.cluster.host || undefined, isFromFile: true };
   const { engine, driver } = await connectToDriver(location, host, app.cluster);
-  const placed = await placeMounts(app, document, project, !engine.isLocal);
+  const placed = preview
+    ? await placePreview(app, document, preview, progress)
+    : await placeMounts(app, document, project, !engine.isLocal);
   if (placed.problems.length > 0)
     project.reject([...placed.problems, ...(await allProblems(document, project))]);
   const lockAndRead = async () => {
     await host.lock(engine, app.name);
-    const [cluster, history] = await Promise.all([driver.read(), History.read({ name: app.name, engine })]);
-    return { cluster, history };
+    const [cluster, history, previews] = await Promise.all([
+      driver.read(),
+      History.read({ name: app.name, engine }),
+      readPreviews(engine),
+    ]);
+    requireKind(preview ? 'preview' : 'app', cluster, previews);
+    return { cluster, history, previews };
   };
   const before = await lockAndRead();
-  const data = await findData(placed, project.directory, before.cluster);
+  const data = preview
+    ? { missing: missingPreviewData(placed.data, before.cluster), risks: [] }
+    : await findData(placed, project.directory, before.cluster);
   let hasBuilt = false;
   // A long build must not delay someone else's rollback.
   const beforeBuild = async () => {
@@ -75,6 +99,7 @@ export async function deployFile(
       containers,
       recorded: before.history.builds,
       rebuilds: options.rebuild,
+      isPreview: preview !== undefined,
     },
     // Even a dry run builds, and therefore needs the base images.
     { ...host, deferredImages: undefined, beforeBuild },
@@ -103,6 +128,8 @@ export async function deployFile(
   };
   const { transfers } = prepared;
   const deliver = async () => {
+    // The record comes first, so that a preview expires even if its deploy fails.
+    if (preview) await recordPreview(preview, previewExpiry(app), engine);
     await prepared.deliver();
     return transfers.length > 0 ? await intend(await withConfigs(prepared, engine)) : undefined;
   };
@@ -111,22 +138,37 @@ export async function deployFile(
     driver,
     cluster: found,
     source: project.files.map(({ path }) => relative(directory, path)).join(', '),
-    isProtected: history.app.isProtected || app.cluster.protect === true,
+    isProtected: history.app.isProtected || bound.cluster.protect === true,
     images: { transfers, deliver },
   };
   const outcome = await change(request, options, host);
   const headline = `${app.name} runs release ${history.current?.number}`;
-  if (!outcome?.isChanged) {
+  if (outcome?.isChanged) await printResult(headline, driver, host);
+  else {
     if (outcome) stdout.write(`${headline}\n`);
-    return await warnIfUpgradeDue(found, host);
+    await warnIfUpgradeDue(found, host);
   }
+  if (preview?.url) stdout.write(`Preview URL: ${preview.url}\n`);
+  await expirePreviews(
+    {
+      app: preview?.app ?? app.name,
+      engine,
+      records: state.previews.filter(({ cluster }) => cluster !== app.name),
+    },
+    options['dry-run'],
+    host,
+  );
+}
+
+async function printResult(headline: string, driver: Driver, host: CommandHost): Promise<void> {
+  const { stdout, progress } = host;
   const now = await driver.read();
   const [overview, ...warnings] = await Promise.all([
     driver.status(now),
     clientAddressWarnings(now),
     upgradeWarnings(now, host),
   ]);
-  host.print(appResultText(headline, overview, engine.host, paint));
+  host.print(appResultText(headline, overview, now.engine.host, createPaint(stdout)));
   for (const warning of warnings.flat()) progress.warn(warning);
 }
 

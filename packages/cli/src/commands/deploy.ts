@@ -1,4 +1,4 @@
-import { deployer, locateCluster, Project } from '@rollcall/app-file';
+import { deployer, locateCluster, locatePreview, Project, withPreview } from '@rollcall/app-file';
 import {
   asRelease,
   CliError,
@@ -86,6 +86,8 @@ export const deploy = defineCommand({
       'writable volume stops before its successor starts, and the balancers hold its requests in the meantime.',
     'The deploy is rolled back if a new node crashes, does not become ready, or fails significantly more ' +
       'requests than the old nodes.',
+    'With --preview, the file runs as a separate app, with empty volumes and the variables in .env.preview. Each deploy ' +
+      "of the file removes the app's expired previews.",
     'With --compose, Compose keeps managing the containers. The command replaces those that differ from the file, for the given ' +
       'services or for all services with an app. Jobs under depends_on run first. The number of containers ' +
       'stays the same.',
@@ -94,6 +96,7 @@ export const deploy = defineCommand({
   examples: [
     ['Deploy compose.yaml', 'rollcall deploy'],
     ['Show what would change on staging', 'rollcall deploy -f compose.yaml -f staging.yaml --dry-run'],
+    ['Deploy a pull request at its own host name', 'rollcall deploy --preview pr-42'],
     ['Deploy an image', 'rollcall deploy my-app:2'],
     ['Replace three nodes at a time', 'rollcall deploy my-app:2 --at-a-time 3'],
     ['Deploy another service', 'rollcall deploy my-shop:2 --service shop'],
@@ -105,7 +108,7 @@ export const deploy = defineCommand({
     const { image: imageName, services = [], compose, order } = values;
     if (compose) return await deployComposed([imageName ?? [], services].flat(), values, host);
     const { service = DEFAULT_SERVICE, 'at-a-time': atATime } = values;
-    if (imageName === undefined) return await deployFile(await requireProject(values, host), values, host);
+    if (imageName === undefined) return await deployProject(values, host);
     const location = await locateCluster(values, host);
     const driver = await openClusterAt(location, host);
     const found = await driver.read();
@@ -135,6 +138,15 @@ export const deploy = defineCommand({
     await warnIfUpgradeDue(await driver.read(), host);
   },
 });
+
+async function deployProject(values: ValuesOf<typeof options>, host: CommandHost): Promise<void> {
+  const project = await requireProject(values, host);
+  if (values.preview === undefined) return await deployFile(project, values, host);
+  const { preview: id } = await locatePreview(project, values.preview, values);
+  await withPreview(project, id, (preview) =>
+    deployFile(preview.project, { ...values, cluster: id.cluster }, host, preview),
+  );
+}
 
 /** @throws CliError `USAGE` if there is no app file */
 async function requireProject(
@@ -195,6 +207,8 @@ function rejectConflictingOptions(values: ValuesOf<typeof options>): void {
       'USAGE',
       '--take-host cannot be used with an IMAGE or --compose, which keep the routes',
     );
+  if (compose && values.preview !== undefined)
+    throw new CliError('USAGE', '--preview cannot be used with --compose; it needs a file with x-rollcall');
   if (compose && service !== undefined) {
     throw new CliError('USAGE', `--service cannot be used with --compose; write \`--compose ${service}\``);
   }

@@ -1,5 +1,7 @@
 import { add } from './add.ts';
+import { apps } from './apps.ts';
 import { completion } from './completion.ts';
+import { dashboard } from './dashboard.ts';
 import { deploy } from './deploy.ts';
 import { down } from './down.ts';
 import { drain } from './drain.ts';
@@ -25,6 +27,7 @@ import { wrap } from './wrap.ts';
 /** The commands in the order of the help. */
 export const commandGroups: Readonly<Record<string, readonly Command[]>> = {
   'Everyday commands': [deploy, up, ps, logs, releases, rollback, scale, why, down],
+  'Server commands': [apps, dashboard],
   'Container commands': [run, exec, restart],
   'Traffic commands': [drain, maintenance, add, remove],
   'Setup commands': [init, upgrade, wrap, images, render, completion],

@@ -1,25 +1,29 @@
-import { type ClusterLocation, locateCluster } from '@rollcall/app-file';
-import { CliError, type Driver, type Engine, msg, suggest } from '@rollcall/deploy';
+import { type ClusterLocation, type ClusterSelection, locateCluster } from '@rollcall/app-file';
+import {
+  CliError,
+  type Driver,
+  type Engine,
+  msg,
+  readPreviews,
+  requireKind,
+  suggest,
+} from '@rollcall/deploy';
 import { connectTo, type DriverKeys, openDriver } from '@rollcall/drivers';
 import type { Host } from '../host.ts';
-import type { clusterOptions } from './options/common-options.ts';
-import type { ValuesOf } from './options/options.ts';
 import type { CommandHost } from './parser/command.ts';
 
 /**
  * Returns the driver of the cluster that the options or the app file name. The cluster need not exist yet. A
  * command that changes it holds its lock from here on.
  */
-export async function openCluster(
-  values: ValuesOf<typeof clusterOptions>,
-  host: CommandHost,
-): Promise<Driver> {
+export async function openCluster(values: ClusterSelection, host: CommandHost): Promise<Driver> {
   return await openClusterAt(await locateCluster(values, host), host);
 }
 
 export async function openClusterAt(location: ClusterLocation, host: CommandHost): Promise<Driver> {
   const { engine, driver } = await connectToDriver(location, host);
   await host.lock(engine, location.name);
+  if (location.preview) requireKind('preview', ...(await Promise.all([driver.read(), readPreviews(engine)])));
   return driver;
 }
 

@@ -194,6 +194,8 @@ export interface Engine extends ImageStore {
   /** Deletes a volume unless a container uses it. @returns whether it is gone */
   removeVolume(name: string): Promise<boolean>;
   life(id: string): Promise<ContainerLife>;
+  /** In bytes, without the file cache that the kernel can drop; 0 for a container that is not running. */
+  memoryUsage(id: string): Promise<number>;
   /** Undefined for a container that has no health check, or is gone. */
   health(id: string): Promise<ContainerHealth | undefined>;
   /** Starts a command with an open stdin, without a shell. Returns undefined if the container is not running. */

@@ -18,6 +18,8 @@ export interface VolumeFiles {
 /** The named volumes of an engine. The methods throw as those of `Engine` do. */
 export interface VolumeStore {
   exists(name: string): Promise<boolean>;
+  /** @param label NAME or NAME=VALUE */
+  list(label: string): Promise<Pick<VolumeDefinition, 'name' | 'labels'>[]>;
   /** Creates a volume unless it exists. */
   ensure(volume: VolumeDefinition): Promise<void>;
   /** Returns the files at the top of a volume by name; none if the volume does not exist. */

@@ -30,6 +30,7 @@ export interface Copy {
 
 /** An empty directory or file for an app's data on the engine's host. */
 export interface DataPath {
+  /** An absolute path, or VOLUME/PATH. */
   readonly path: string;
   readonly isFile: boolean;
   readonly mode: number;

@@ -40,7 +40,11 @@ interface Config {
 interface ComposeOptions {
   readonly profile?: readonly string[] | undefined;
   readonly 'env-file'?: readonly string[] | undefined;
+  /** Changes to this process's environment. Undefined removes a variable. */
+  readonly variables?: Variables;
 }
+
+type Variables = Readonly<Record<string, string | undefined>>;
 
 /** The user's own `docker compose`. */
 export class Compose {
@@ -48,7 +52,7 @@ export class Compose {
   readonly #files: readonly string[];
   readonly #signal: AbortSignal;
   readonly #directory: string | undefined;
-  #variables: Readonly<Record<string, string>> = {};
+  readonly #variables: Variables;
 
   /**
    * @param files compose files; without any, Compose looks for one itself
@@ -69,7 +73,7 @@ export class Compose {
       const version = await versionOf(program, signal);
       const command = program.join(' ');
       if (version !== undefined && !isTooOld(version))
-        return new Compose([...program, ...flags], files, signal, directory);
+        return new Compose([...program, ...flags], files, signal, directory, options.variables);
       tried.push(version === undefined ? `\`${command}\` was not found` : `\`${command}\` is ${version}`);
     }
     throw new CliError('COMPOSE_ABSENT', `Docker Compose 2 or newer is required: ${tried.join(', ')}`, {
@@ -82,7 +86,9 @@ export class Compose {
     files: readonly string[],
     signal: AbortSignal,
     directory: string | undefined,
+    variables: Variables = {},
   ) {
+    this.#variables = variables;
     this.#directory = directory;
     this.#program = program;
     this.#files = files;
@@ -91,10 +97,9 @@ export class Compose {
 
   /** Ignores the selected builder. Only an engine's own builder sees its images; any other would pull them. */
   withEngineBuilder(): Compose {
-    const compose = new Compose(this.#program, this.#files, this.#signal, this.#directory);
     // DOCKER_HOST selects the context `default`, whose builder has the same name.
-    compose.#variables = { BUILDX_BUILDER: 'default' };
-    return compose;
+    const variables = { ...this.#variables, BUILDX_BUILDER: 'default' };
+    return new Compose(this.#program, this.#files, this.#signal, this.#directory, variables);
   }
 
   /**
@@ -124,7 +129,7 @@ export class Compose {
    * @throws CliError `COMPOSE_FAILED`
    */
   async configOf(text: string, project: string, directory: string): Promise<Config> {
-    const fromInput = new Compose(this.#program, ['-'], this.#signal, directory);
+    const fromInput = new Compose(this.#program, ['-'], this.#signal, directory, this.#variables);
     return asConfig(await fromInput.#execute(['config'], project, undefined, text));
   }
 
@@ -148,19 +153,19 @@ export class Compose {
     try {
       const path = join(directory, 'override.yaml');
       await writeFile(path, override.text);
-      const files = [...override.files, path];
+      const files = [...(this.#files.length > 0 ? this.#files : override.files), path];
       // With `--file`, Compose may read another `.env` than for the files that it has found itself.
       const merged = new Compose(
         this.#program,
         this.#files.length > 0 ? files : [],
         this.#signal,
         this.#directory,
+        {
+          ...this.#variables,
+          COMPOSE_FILE: files.join(delimiter),
+          COMPOSE_PATH_SEPARATOR: delimiter,
+        },
       );
-      merged.#variables = {
-        ...this.#variables,
-        COMPOSE_FILE: files.join(delimiter),
-        COMPOSE_PATH_SEPARATOR: delimiter,
-      };
       await merged.#build(service, target, onLine);
     } finally {
       await rm(directory, { recursive: true, force: true });

@@ -330,6 +330,14 @@ export class DockerEngine extends DockerImageStore implements Engine {
     return asLife(await this.ask('inspect a container', this.docker.getContainer(id).inspect()));
   }
 
+  async memoryUsage(id: string): Promise<number> {
+    const reading = this.docker.getContainer(id).stats({ stream: false, 'one-shot': true });
+    const found = await this.ask("read a container's statistics", reading, [404, 409]);
+    const { usage = 0, stats } = found?.memory_stats ?? {};
+    // These are the names in cgroup v1 and v2.
+    return Math.max(0, usage - (stats?.total_inactive_file ?? stats?.inactive_file ?? 0));
+  }
+
   async health(id: string): Promise<ContainerHealth | undefined> {
     const found = await this.ask('inspect a container', this.docker.getContainer(id).inspect(), [404]);
     return found && asHealth(found);

@@ -55,8 +55,10 @@ export class DockerHostFiles implements HostFiles {
   }
 
   async create({ path, isFile, mode, owner }: DataPath): Promise<void> {
-    const entry = { path: posix.basename(path), mode, ...(isFile && { content: Buffer.alloc(0) }) };
-    const Binds = [`${posix.dirname(path)}:${MOUNT_POINT}`];
+    const [, source = posix.dirname(path), inner = posix.basename(path)] =
+      /^([\w.-]+)\/(.+)$/.exec(path) ?? [];
+    const entry = { path: inner, mode, ...(isFile && { content: Buffer.alloc(0) }) };
+    const Binds = [`${source}:${MOUNT_POINT}`];
     await this.#withContainer(`create ${path}`, { Binds }, async (container) => {
       if (await statPath(container, `${MOUNT_POINT}/${entry.path}`).catch(ignoreMissing)) return;
       await container.putArchive(archive([entry], await this.#idsOf(owner)), { path: MOUNT_POINT });

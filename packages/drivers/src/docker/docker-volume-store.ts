@@ -41,6 +41,12 @@ export class DockerVolumeStore implements VolumeStore {
     }
   }
 
+  async list(label: string): Promise<Pick<VolumeDefinition, 'name' | 'labels'>[]> {
+    const filters = { label: [label] };
+    const { Volumes } = await this.#attempt('list its volumes', () => this.#docker.listVolumes({ filters }));
+    return (Volumes ?? []).map(({ Name, Labels }) => ({ name: Name, labels: Labels }));
+  }
+
   async ensure({ name, driver, driverOptions, labels }: VolumeDefinition): Promise<void> {
     if (await this.exists(name)) return;
     const options = { Name: name, Driver: driver, DriverOpts: { ...driverOptions }, Labels: { ...labels } };

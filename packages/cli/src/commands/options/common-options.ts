@@ -4,6 +4,8 @@ import {
   DEFAULT_CLUSTER,
   isClusterName,
   ORDERS,
+  PREVIEW_NAME_SYNTAX,
+  parsePreviewName,
   READY_TIMEOUT_SECONDS,
   RESERVED_VARIABLES,
   routesVariable,
@@ -54,6 +56,12 @@ export const clusterOptions = {
   'env-file': repeated(
     filePath({ description: "File with the Compose file's variables", defaultText: '.env' }),
   ),
+  preview: single({
+    description: 'Act on a preview of the app instead of the app itself',
+    placeholder: 'NAME',
+    allowed: PREVIEW_NAME_SYNTAX,
+    read: parsePreviewName,
+  }),
 };
 
 export const node = single({

@@ -92,7 +92,9 @@ const repeatedOptions = commands
   .filter(
     (entry, index, all) => all.findIndex(isSame(entry)) === index && all.filter(isSame(entry)).length >= 3,
   );
-const clusterOptions = repeatedOptions.filter(({ term }) => /--(cluster|file|profile|env-file) /.test(term));
+const clusterOptions = repeatedOptions.filter(({ term }) =>
+  /--(cluster|file|profile|env-file|preview) /.test(term),
+);
 const sharedOptions = repeatedOptions.filter((entry) => !clusterOptions.includes(entry));
 
 /** An option that only removes a value of a repeatable option needs no row of its own. */

@@ -1,0 +1,127 @@
+/** Turns an app into its preview. */
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
+import { join } from 'node:path';
+import { PREVIEW_LABEL, type Progress } from '@rollcall/deploy';
+import { type Route, tcpPortOf } from '@rollcall/membership';
+import type { App, AppService } from '../file/app.ts';
+import { type ClusterExtension, EXTENSION } from '../file/extension.ts';
+import { type ConfigMount, type PlacedMounts, placeMounts } from '../mounts/place.ts';
+import { withOwnData } from './data.ts';
+import { ownVariables } from './env-file.ts';
+import { DEFAULT_LIFETIME_MS } from './keys.ts';
+import { outsideReferences } from './networks.ts';
+import type { Preview } from './project.ts';
+import { previewRoutes } from './routes.ts';
+
+/** These concern production's hosts, keys, members or UDP ports. */
+const PRODUCTION_VARIABLE =
+  /^ROLLCALL_(HTTPS_HOSTS|HTTPS_(OLD_)?SECRET|GOSSIP_KEY|JOIN|ADVERTISE|QUIC|ACME_DNS)(_FILE)?$/;
+/** It would redirect a preview's visitors to production, or to a host without a route. */
+const REDIRECT = /^\s*redirect[-_]host\s*=/i;
+
+/**
+ * Like `placeMounts`, for a preview. It reports what the preview runs without.
+ *
+ * @param document the result of `withOwnNetworks`, from which the app was compiled
+ */
+export async function placePreview(
+  app: App,
+  document: unknown,
+  preview: Preview,
+  progress: Pick<Progress, 'print'>,
+): Promise<PlacedMounts> {
+  // On a local engine too, only the file can tell data from configuration.
+  const placed = await placeMounts(app, document, preview.project, true);
+  const own = withOwnData(placed);
+  const derived = previewRoutes(app, preview);
+  const unusedKeys = [`${EXTENSION}.directory`, `${EXTENSION}.balancer-volume`];
+  const problems = [
+    ...placed.problems.filter(({ path }) => !unusedKeys.includes(path.join('.'))),
+    ...derived.problems,
+    ...outsideReferences(document),
+  ];
+  const omitted = [...omissions(app), ...own.omitted];
+  if (omitted.length > 0 && problems.length === 0)
+    progress.print(`The preview runs without:\n${omitted.map((each) => `  ${each}\n`).join('')}`);
+  return {
+    app: {
+      ...own.app,
+      previewOf: preview.app,
+      cluster: clusterKeys(app.cluster),
+      services: own.app.services.map((service) => previewService(service, derived.routes, preview)),
+    },
+    configs: placed.configs.flatMap((config) => withSubstitutes(config, preview)),
+    data: own.data,
+    problems,
+  };
+}
+
+/** @returns when a preview that is deployed now expires, in ms since the epoch; null for never */
+export function previewExpiry({ cluster }: App): number | null {
+  const { expire = DEFAULT_LIFETIME_MS } = cluster.preview ?? {};
+  return expire === null ? null : Date.now() + expire;
+}
+
+function omissions({ services, cluster }: App): string[] {
+  const ofServices = services.flatMap(({ service, spec, settings }) =>
+    [
+      ...(spec.extras?.ports ?? []).map(({ target }) => `the published port ${target}`),
+      ...(spec.routes ?? []).filter(tcpPortOf).map((route) => `the route ${route}`),
+      ...settings.filter((line) => REDIRECT.test(line)),
+    ].map((each) => `${each} of ${service}`),
+  );
+  const ofBalancers = [
+    ...Object.keys(cluster['balancer-env'] ?? {}).filter((name) => PRODUCTION_VARIABLE.test(name)),
+    ...(cluster['balancer-volume'] ?? []).filter(
+      (each) => !cluster.preview?.['balancer-volume']?.includes(each),
+    ),
+  ];
+  return [...ofServices, ...ofBalancers.map((each) => `${each} of the balancers`)];
+}
+
+/** The keys are listed, so that a new one stays out of previews until someone has decided otherwise. */
+function clusterKeys(keys: ClusterExtension): ClusterExtension {
+  const { host, swarm, https, http, bind, preview, 'balancer-env': env = {} } = keys;
+  return {
+    ...{ host, swarm, https, http, bind, preview },
+    'https-port': keys['https-port'],
+    'balancer-image': keys['balancer-image'],
+    'balancer-env': Object.fromEntries(
+      Object.entries(env).filter(([name]) => !PRODUCTION_VARIABLE.test(name)),
+    ),
+    'balancer-volume': preview?.['balancer-volume'],
+  };
+}
+
+function previewService(
+  service: AppService,
+  derived: ReadonlyMap<Route, Route>,
+  preview: Preview,
+): AppService {
+  const { routes: originals = [], extras: { ports, ...extras } = {}, ...spec } = service.spec;
+  const routes = originals.filter((route) => !tcpPortOf(route)).map((route) => derived.get(route) ?? route);
+  return {
+    ...service,
+    settings: service.settings.filter((line) => !REDIRECT.test(line)),
+    spec: {
+      ...spec,
+      ...(routes.length > 0 && { routes }),
+      env: { ...ownVariables(preview.name, preview.url), ...spec.env },
+      labels: { ...spec.labels, [PREVIEW_LABEL]: preview.cluster },
+      extras,
+    },
+  };
+}
+
+/** A mounted directory may contain production's env files and secrets. */
+function withSubstitutes(config: ConfigMount, { substitutes }: Preview): ConfigMount[] {
+  const existing = [...substitutes].filter(([path]) => existsSync(path));
+  const byRealPath = new Map(existing.map(([path, substitute]) => [realpathSync(path), substitute]));
+  const root = realpathSync(config.path);
+  const entries = config.entries.flatMap((entry) => {
+    const substitute = entry.content && byRealPath.get(join(root, entry.path));
+    if (!substitute) return [entry];
+    return existsSync(substitute) ? [{ ...entry, content: readFileSync(substitute) }] : [];
+  });
+  return entries.length > 0 ? [{ ...config, entries }] : [];
+}

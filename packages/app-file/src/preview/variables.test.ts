@@ -1,0 +1,41 @@
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { hiddenVariables, placementVariables } from './variables.ts';
+
+it('inherits only the variables that place the app', () => {
+  const document = {
+    name: '$APP',
+    'x-rollcall': { host: '$SERVER', 'balancer-env': { ROLLCALL_HTTPS_SECRET: '$SECRET' } },
+    services: {
+      web: { environment: ['A=$PASSWORD'], 'x-rollcall': { Route: '$DOMAIN', set: { host: '$B' } } },
+    },
+  };
+  expect(placementVariables([document])).toEqual(['COMPOSE_PROFILES', 'APP', 'SERVER', 'DOMAIN']);
+});
+
+it.each([
+  ['', true],
+  ['# OTHER=$KEY', true],
+  ["OTHER='$KEY'", true],
+  ['OTHER=$$KEY # or $KEY', true],
+  ['export KEY=test\r\nURL=db:$KEY', true],
+  ['KEY', false],
+  ['KEY="$KEY"', false],
+])("with the env file %j, the shell's variable is hidden: %s", (text, isHidden) => {
+  expect(hiddenVariables([{ image: '$KEY' }], text).includes('KEY')).toBe(isHidden);
+});
+
+it('hides a variable in every form in which a file can use it', () => {
+  fc.assert(
+    fc.property(fc.stringMatching(/^V\w{0,12}$/), (name) => {
+      for (const environment of [
+        name,
+        [name],
+        { [name]: null },
+        [`A=$${name}`],
+        { A: `$$\${B:-\${${name}?}}` },
+      ])
+        expect(hiddenVariables([{ environment }], '')).toContain(name);
+    }),
+  );
+});

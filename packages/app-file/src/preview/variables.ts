@@ -1,0 +1,50 @@
+/** Decides which of production's variables a preview sees. */
+import { extensionOf } from '../file/extension.ts';
+import { type Mapping, mappingAt } from '../file/values.ts';
+
+/** Compose, ssh and the builder need these themselves. */
+const TOOL_VARIABLE =
+  /^(PATH|HOME|PWD|USER|TMPDIR|SSH_AUTH_SOCK|DOCKER_(HOST|CONTEXT|CONFIG|CERT_PATH|TLS|TLS_VERIFY)|XDG_\w+|(HTTPS?|NO)_PROXY)$/i;
+
+/**
+ * The variables that decide where an app runs: those in its name, its routes and the balancers' public settings.
+ *
+ * @param documents the Compose files as they are written
+ */
+export function placementVariables(documents: readonly Mapping[]): string[] {
+  const values = documents.flatMap((document) => [
+    document['name'],
+    extensionOf(document),
+    ...Object.values(mappingAt(document['services'])).map((service) =>
+      Object.entries(mappingAt(extensionOf(service))).filter(([key]) => key.toLowerCase() === 'route'),
+    ),
+  ]);
+  const text = JSON.stringify(values, (key, value) => (/_(SECRET|EAB|KEY)$/.test(key) ? undefined : value));
+  return [...new Set(['COMPOSE_PROFILES', ...referencesIn(text)])].filter(
+    (name) => name !== 'COMPOSE_PROJECT_NAME',
+  );
+}
+
+/**
+ * The variables that Compose must not take from the shell, which may have production's. The preview's env file lets
+ * one through by referring to it.
+ */
+export function hiddenVariables(documents: readonly Mapping[], envFile: string): string[] {
+  const text = JSON.stringify(documents);
+  // `environment`, `build.args` and secrets also take a variable by its bare name.
+  const bare = [...text.matchAll(/"([\w.-]+)"(?=:null|[,\]}])/g)].map(([, name = '']) => name);
+  const [assigned, passed] = [new Set<string>(), new Set<string>()];
+  for (const line of envFile.split(/\r?\n/)) {
+    const [, name, value] = /^\s*(?:export\s+)?([\w.-]+)\s*(?:[=:](.*))?$/.exec(line) ?? [];
+    if (name === undefined) continue;
+    const references = value === undefined ? [name] : referencesIn(value.replace(/^\s*'.*|\s#.*/, ''));
+    for (const each of references) passed.add(each);
+    if (!references.includes(name)) assigned.add(name);
+  }
+  const used = [...referencesIn(text), ...bare].filter((name) => !passed.has(name));
+  return [...new Set([...used, ...assigned])].filter((name) => !TOOL_VARIABLE.test(name));
+}
+
+function referencesIn(text: string): string[] {
+  return [...text.matchAll(/\$\$|\$\{?([a-z_]\w*)/gi)].flatMap(([, name]) => name ?? []);
+}
