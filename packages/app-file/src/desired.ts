@@ -100,6 +100,7 @@ export async function desiredApp(
   const desired = desiredAppBalancers(named.balancers, cluster.containers);
   return {
     whole: 'deploy',
+    previewOf: app.previewOf,
     workloads: targets.map((each) => ({
       ...each,
       spec: next.stamp(each),

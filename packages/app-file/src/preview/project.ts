@@ -2,7 +2,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import type { PreviewId } from '@rollcall/deploy';
+import { CliError, type PreviewId } from '@rollcall/deploy';
 import { compileApp } from '../file/compile.ts';
 import { serviceLayers } from '../file/layers.ts';
 import type { Project } from '../file/project.ts';
@@ -78,7 +78,7 @@ async function openPreview(production: Project, id: PreviewId, override: string)
   const text = `services: { ${entries.join(', ')} }\n`;
   await writeFile(override, text);
   // Only Compose can resolve the routes and the paths of the secrets.
-  const { document } = await readDocument(await open(), id.cluster);
+  const { document } = await readDocument(await open(), id.cluster).catch(explainMissingVariable);
   const replaced = [
     join(production.directory, '.env'),
     ...production.envFiles,
@@ -91,6 +91,14 @@ async function openPreview(production: Project, id: PreviewId, override: string)
   await writeFile(override, text + fileOverrides(document, substitutes));
   const url = previewUrl(compileApp(document).partial, id);
   return { ...id, project: await open(url), url, substitutes };
+}
+
+function explainMissingVariable(error: unknown): never {
+  if (!(error instanceof CliError && error.advice.some((line) => line.includes('required variable'))))
+    throw error;
+  throw error.withAdvice(
+    `A preview reads its variables from ${PREVIEW_ENV_FILE}. To pass one on from the shell, add NAME=$NAME there.`,
+  );
 }
 
 /** The files as they are written, including those that services extend, and each `env_file` in them. */

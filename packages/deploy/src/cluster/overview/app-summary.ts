@@ -1,7 +1,8 @@
 /** One line about each app of a server. `rollcall apps --json` prints these. */
-import { hostOf, INTERNAL_ROUTE } from '@rollcall/membership';
+import { DEFAULT_ROUTE, INTERNAL_ROUTE, tcpPortOf } from '@rollcall/membership';
 import type { Driver } from '../../driver.ts';
 import type { Engine } from '../../engine/engine.ts';
+import { readHostTables } from '../../gateway/read.ts';
 import type { EngineContainer } from '../../model/engine-container.ts';
 import { CliError } from '../../model/errors.ts';
 import { CLUSTER_LABEL, clusterNames, specInLabels } from '../../model/labels.ts';
@@ -15,7 +16,7 @@ const APPS_AT_A_TIME = 4;
 
 export interface AppSummary {
   readonly app: string;
-  /** A route without a host name, such as `/` or `tcp:5432`, stands for itself. */
+  /** `/` stands for all hosts that no other app has. */
   readonly hosts: readonly string[];
   readonly release: number | null;
   readonly health: 'healthy' | 'degraded' | 'down' | 'unknown';
@@ -33,6 +34,7 @@ export async function readAppSummaries(
   open: (app: string) => Promise<Driver>,
 ): Promise<AppSummary[]> {
   const [all, previews] = await Promise.all([engine.containers(), readPreviews(engine)]);
+  const listed = (await readHostTables({ engine, all })).flatMap(({ table }) => table.apps);
   // The port holders of a removed app may still serve the others.
   const running = clusterNames(all.filter(({ labels }) => specInLabels(labels)));
   const waiting = [...new Set([...running, ...previews.map(({ cluster }) => cluster)])].sort(byNumber);
@@ -43,7 +45,9 @@ export async function readAppSummaries(
         open(app).then((driver) => readState(driver, previews)),
         memoryOf(own, engine),
       ]);
-      return { app, ...state, memoryBytes };
+      // An app keeps the route of a host name that another has taken.
+      const hosts = listed.find(({ name }) => name === app)?.hosts ?? state.hosts;
+      return { app, ...state, hosts, memoryBytes };
     } catch (error) {
       if (!(error instanceof CliError) || error.code === 'ENGINE_ABSENT') throw error;
       return {
@@ -69,11 +73,11 @@ async function readState(driver: Driver, previews: readonly PreviewRecord[]) {
   const routes = [
     ...cluster.containers.flatMap(({ spec }) => spec?.routes ?? []),
     ...overview.services.flatMap((service) => Object.values(service.routes).flatMap((each) => each ?? [])),
-  ].filter((route) => route !== INTERNAL_ROUTE);
+  ].filter((route) => route !== INTERNAL_ROUTE && tcpPortOf(route) === undefined);
   const record =
     clusterKind(cluster, previews) === 'preview' && previews.find((each) => each.cluster === cluster.name);
   return {
-    hosts: [...new Set(routes.map((route) => hostOf(route) ?? route))],
+    hosts: [...new Set(routes.map((route) => route.split('/')[0] || DEFAULT_ROUTE))],
     release: history.current?.number ?? null,
     health: healthOf(overview),
     preview: record ? previewLine(record) : null,
