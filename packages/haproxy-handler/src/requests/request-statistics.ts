@@ -1,5 +1,6 @@
 import { serviceOf } from '../server.ts';
 import { Histogram } from './histogram.ts';
+import { Percentiles } from './percentiles.ts';
 import type { EndedRequest } from './request-line.ts';
 
 const DURATIONS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60];
@@ -50,7 +51,8 @@ export interface FailedRequest {
 interface Step {
   readonly at: number;
   readonly counts: Map<string, number>;
-  readonly durations: Histogram;
+  /** Milliseconds. */
+  readonly durations: Percentiles;
 }
 
 interface Service {
@@ -83,7 +85,9 @@ export class RequestStatistics {
     const key = `${METHODS.has(method) ? method : 'other'} ${status}`;
     const step = this.#step(service);
     for (const counts of [service.counts, step.counts]) counts.set(key, (counts.get(key) ?? 0) + 1);
-    for (const durations of [service.durations, step.durations]) durations.add(Math.max(0, ms) / 1000);
+    const durationMs = Math.max(0, ms);
+    service.durations.add(durationMs / 1000);
+    step.durations.add(durationMs);
     service.sizes.add(bytes);
     if (status < FIRST_FAILURE) return;
     const at = new Date(this.#now()).toISOString();
@@ -95,20 +99,20 @@ export class RequestStatistics {
     return [...this.#services].map(([service, { steps, failures }]) => {
       const current = steps.filter(({ at }) => at >= first);
       const counts = new Map<string, number>();
-      const durations = new Histogram(DURATIONS);
+      const durations = new Percentiles();
       for (const step of current) {
         durations.addAll(step.durations);
         for (const [key, count] of step.counts) counts.set(key, (counts.get(key) ?? 0) + count);
       }
-      const [median, p95] = [durations.quantile(0.5), durations.quantile(0.95)];
+      const [medianMs, p95Ms] = [durations.at(50), durations.at(95)];
       return {
         service,
         steps: Array.from({ length: STEPS }, (_, index) =>
           totals(current.find(({ at }) => at === first + index)),
         ),
         counts: Object.fromEntries([...counts].sort(([, one], [, other]) => other - one)),
-        ...(median !== undefined && { medianMs: Math.round(median * 1000) }),
-        ...(p95 !== undefined && { p95Ms: Math.round(p95 * 1000) }),
+        ...(medianMs !== undefined && { medianMs }),
+        ...(p95Ms !== undefined && { p95Ms }),
         failures,
       };
     });
@@ -122,7 +126,7 @@ export class RequestStatistics {
     const at = this.#stepNow();
     const last = service.steps.at(-1);
     if (last?.at === at) return last;
-    const step = { at, counts: new Map<string, number>(), durations: new Histogram(DURATIONS) };
+    const step = { at, counts: new Map<string, number>(), durations: new Percentiles() };
     service.steps = [...service.steps.slice(-STEPS), step];
     return step;
   }

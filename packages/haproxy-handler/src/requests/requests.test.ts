@@ -45,10 +45,32 @@ it.each([
 
 it('a histogram reports the distribution of values', () => {
   const histogram = new Histogram([1, 2, 4]);
-  expect(histogram.quantile(0.5)).toBeUndefined();
   for (const value of [0.5, 1.5, 1.5, 9]) histogram.add(value);
-  expect([histogram.quantile(0.5), histogram.quantile(0.75), histogram.quantile(1)]).toEqual([1.5, 2, 4]);
+  expect(histogram.counts).toEqual([1, 2, 0, 1]);
   expect([histogram.count, histogram.sum]).toEqual([4, 12.5]);
+});
+
+it('the median and the p95 are durations of real requests, at most 5% above the exact ones', () => {
+  const duration = fc.oneof(fc.nat(50), fc.nat(12_000), fc.nat(86_400_000));
+  fc.assert(
+    fc.property(fc.array(duration, { minLength: 1, maxLength: 200, size: 'max' }), (durations) => {
+      let now = 0;
+      const statistics = new RequestStatistics(() => now);
+      for (const ms of durations) {
+        now += 1_000;
+        statistics.add(request({ ms }));
+      }
+      const sorted = durations.toSorted((one, other) => one - other);
+      const near = (percent: number) => {
+        const exact = sorted[Math.ceil((percent * sorted.length) / 100) - 1] ?? 0;
+        return sorted.filter((ms) => ms >= exact && ms <= exact * 1.05);
+      };
+      const [shop] = statistics.recent();
+      expect(near(50)).toContain(shop?.medianMs);
+      expect(near(95)).toContain(shop?.p95Ms);
+    }),
+    { examples: [[[4, 11_000, 12_000]]] },
+  );
 });
 
 it('the last five minutes are kept in steps, and the last failures', () => {
