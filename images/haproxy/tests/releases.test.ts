@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { balancerStatus, inSteadyRotation } from './backend/balancing.ts';
 import { type SendOptions, script, send, startScripted, untilRouted } from './scripted/services.ts';
 
-const SETTINGS = ['compression=on', 'balance=path'];
+const SETTINGS = ['compression=on', 'balance=path', 'retry-404=all'];
 
 let cluster: Cluster;
 let ha: Balancer;
@@ -19,7 +19,7 @@ const onlyIn = (release: string, steps: object = {}) =>
 async function outcomes(target: string, options: SendOptions): Promise<string[]> {
   const all = new Set<string>();
   for (let sent = 0; sent < 12; sent += 1) {
-    const { status, headers } = await send(ha, `${target}-${sent}`, options);
+    const { status, headers } = await send(ha, target.replace('/', `/${sent}/`), options);
     all.add(`${status} ${String(headers['x-node']).replace(/\d$/, '')}`);
   }
   return [...all].sort();
@@ -41,10 +41,12 @@ beforeAll(async () => {
     ...['new1', 'new2'].map((name) => startScripted(cluster, 'web', { route: '/', release: '2' }, name)),
     startScripted(cluster, 'shop', { ...shop, release: 'a' }, 'a'),
     startScripted(cluster, 'shop', { ...shop, release: 'b' }, 'b'),
+    ...['c', 'd'].map((release) =>
+ startScripted(cluster, 'strict', { route: 'strict.example', settings: ['retry-404=off'], release }, release)),
   ]);
   old = first;
   web = [first, ...others.slice(0, 2)];
-  await untilRouted(ha, ['old', 'new1', 'new2', 'a', 'b']);
+  await untilRouted(ha, ['old', 'new1', 'new2', 'a', 'b', 'c', 'd']);
 });
 afterAll(() => cluster?.close());
 
@@ -53,6 +55,28 @@ describe('while two releases run', () => {
     await inSteadyRotation(ha, async () => {
       expect(await outcomes('x/app.js', { method, headers: onlyIn('none') })).toEqual(['200 old']);
       expect(await outcomes('x/app.js', { method, headers: onlyIn('2') })).toEqual(['200 new']);
+    });
+  });
+
+  it.each(['x/hidden', 'x/hidden.html', 'x/users/1.json', 'x/hidden?.js', 'x/hidden;.js', 'x/app.js/hidden'])(
+    'the new release can hide %s',
+    async (target) => {
+      await inSteadyRotation(ha, async () => {
+        const headers = { cookie: 'ROLLCALL=new1', 'sec-fetch-dest': 'script', ...onlyIn('none') };
+        expect(await outcomes(target, { headers })).toEqual(['404 new']);
+      });
+    },
+  );
+
+  it.each(['x/Logo.PNG', 'x/font.woff2?v=3'])('%s is an asset', async (target) => {
+    await inSteadyRotation(ha, async () => {
+      expect(await outcomes(target, { headers: onlyIn('none') })).toEqual(['200 old']);
+    });
+  });
+
+  it('retry-404=off retries no asset', async () => {
+    await inSteadyRotation(ha, async () => {
+      expect(await outcomes('strict.example/app.js', { headers: onlyIn('c') })).toEqual(['200 c', '404 d']);
     });
   });
 
@@ -71,7 +95,7 @@ describe('while two releases run', () => {
     });
   });
 
-  it('it works with compression and a balancing method', async () => {
+  it('retry-404=all covers every path, also with compression and a balancing method', async () => {
     await inSteadyRotation(ha, async () => {
       const headers = {
         'accept-encoding': 'gzip',
@@ -87,9 +111,9 @@ describe('while two releases run', () => {
 
   it("a real 404 is the app's, after one retry", async () => {
     await inSteadyRotation(ha, async (attempt) => {
-      const response = await send(ha, `x/nowhere-${attempt}`, { headers: script({ status: 404 }) });
-      expect([response.status, response.received.url]).toEqual([404, `/nowhere-${attempt}`]);
-      expect(await timesRequested(`/nowhere-${attempt}`)).toBe(2);
+      const response = await send(ha, `x/nowhere-${attempt}.js`, { headers: script({ status: 404 }) });
+      expect([response.status, response.received.url]).toEqual([404, `/nowhere-${attempt}.js`]);
+      expect(await timesRequested(`/nowhere-${attempt}.js`)).toBe(2);
     });
   });
 
@@ -97,10 +121,10 @@ describe('while two releases run', () => {
     await inSteadyRotation(ha, async (attempt) => {
       const all = new Set<string>();
       for (let sent = 0; sent < 12; sent += 1) {
-        const { status } = await send(ha, `x/failing-${attempt}-${sent}`, {
+        const { status } = await send(ha, `x/failing-${attempt}-${sent}.js`, {
           headers: onlyIn('2', { status: 500 }),
         });
-        all.add(`${status} on attempt ${await timesRequested(`/failing-${attempt}-${sent}`)}`);
+        all.add(`${status} on attempt ${await timesRequested(`/failing-${attempt}-${sent}.js`)}`);
       }
       expect([...all].sort()).toEqual(['404 on attempt 3', '500 on attempt 1']);
     });
@@ -109,19 +133,20 @@ describe('while two releases run', () => {
   it.each([
     ['POST', 404],
     ['GET', 500],
+    ['GET', 425],
   ])('a %s that gets %i is not repeated', async (method, status) => {
     await inSteadyRotation(ha, async (attempt) => {
-      expect((await send(ha, `x/${method}-${attempt}`, { method, headers: script({ status }) })).status).toBe(
+      expect((await send(ha, `x/${status}-${attempt}.js`, { method, headers: script({ status }) })).status).toBe(
         status,
       );
-      expect(await timesRequested(`/${method}-${attempt}`)).toBe(1);
+      expect(await timesRequested(`/${status}-${attempt}.js`)).toBe(1);
     });
   });
 
   it("the balancer's own 502 is counted for the node that caused it", async () => {
-    expect((await send(ha, 'x/crash', { headers: script({ hangsUp: true }) })).status).toBe(502);
+    expect((await send(ha, 'x/crash.js', { headers: script({ hangsUp: true }) })).status).toBe(502);
     await until('the log line', async () =>
-      /\/crash: 502 from web\/loop:(old|new)/.test(await ha.container.logs()),
+      /\/crash\.js: 502 from web\/loop:(old|new)/.test(await ha.container.logs()),
     );
   });
 });
@@ -139,7 +164,7 @@ describe('once the old node is drained', () => {
     });
   });
 
-  it.each([{ status: 500 }, { hangsUp: true }])('a 404 stays one if it fails with %j', async (failure) => {
+  it.each([{ status: 500 }, { status: 425 }, { hangsUp: true }])('a 404 stays one if it fails with %j', async (failure) => {
     await inSteadyRotation(ha, async () => {
       expect(await outcomes('x/app.js', { headers: onlyIn('none', failure) })).toEqual(['404 new']);
     });
@@ -150,8 +175,8 @@ describe('once the old node is drained', () => {
     await old.container.stop();
     web = web.filter((node) => node !== old);
     await until('the end of the deploy', async () => !(await routeMap()).includes('web=SET'));
-    expect((await send(ha, 'x/gone', { headers: onlyIn('none') })).status).toBe(404);
-    expect(await timesRequested('/gone')).toBe(1);
+    expect((await send(ha, 'x/gone.js', { headers: onlyIn('none') })).status).toBe(404);
+    expect(await timesRequested('/gone.js')).toBe(1);
     const { stories } = await until('the node to be gone', () => balancerStatus(ha), {
       accept: ({ servers }) => servers.every(({ node }) => node !== old.name),
     });

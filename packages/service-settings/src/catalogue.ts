@@ -198,6 +198,13 @@ const definitions = [
     appliesToTcp: true,
   },
   {
+    name: 'retry-404',
+    examples: ['all', 'off'],
+    description:
+      'Which 404s are [retried at the other release](../guides/deploys.md#assets-during-a-deploy) during a deploy. Default: `assets`.',
+    ...oneOf('assets', 'all', 'off'),
+  },
+  {
     name: 'compression',
     examples: ['on'],
     description: 'Compresses text responses with gzip. Default: `off`.',

@@ -4,6 +4,7 @@ import abortOnClose from './partials/abort-on-close.hbs';
 import accessLog from './partials/access-log.hbs';
 import acmeChallenge from './partials/acme-challenge.hbs';
 import backendChoice from './partials/backend-choice.hbs';
+import compression from './partials/compression.hbs';
 import defaults from './partials/defaults.hbs';
 import forwardedHeaders from './partials/forwarded-headers.hbs';
 import global from './partials/global.hbs';
@@ -35,6 +36,7 @@ const PARTIALS: Readonly<Record<string, string>> = {
   'access-log': accessLog,
   'acme-challenge': acmeChallenge,
   'backend-choice': backendChoice,
+  compression,
   defaults,
   'forwarded-headers': forwardedHeaders,
   global,

@@ -53,6 +53,7 @@ function parameterFor(name: SettingName, value: string): Entry | undefined {
     case 'timeout':
     case 'idle-timeout':
     case 'sticky':
+    case 'retry-404':
       return [name, value];
     case 'response-header': {
       const [, sign, header = '', text = ''] = /^([=-])([^:]+):([ -~]*)$/.exec(value) ?? [];

@@ -1,15 +1,26 @@
--- During a deploy, a page of one release requests hashed assets that the other release lacks. haproxy.cfg then sends GET and
--- HEAD requests through its second hop, which can repeat them. The handler lists each server's release (routes/releases.ts).
+-- During a deploy, a page of one release requests hashed assets that the other release lacks. haproxy.cfg then sends such
+-- requests through its second hop, which can repeat them. The handler lists each server's release (routes/releases.ts).
 local balance = require('balance')
 local delays = require('delays')
 local routes = require('routes')
 
 local releases = {}
 
+-- Documents and data, such as .html, .pdf and .json, are left out, because a release may hide them on purpose.
+local ASSET_EXTENSIONS = {}
+for extension in ('js mjs cjs css map wasm woff woff2 ttf otf eot avif gif ico jpeg jpg png svg webp'):gmatch('%S+') do
+  ASSET_EXTENSIONS[extension] = true
+end
+
+-- Only the path decides, because a client chooses its headers. Some servers ignore what follows a semicolon.
+local function is_asset(path) return ASSET_EXTENSIONS[path:lower():match('^[^;]*%.(%w+)$')] end
+
 -- Sets txn.retry to the backend that repeats the request, if it can be repeated. Other requests are only timed.
-function releases.prepare_retry(txn)
+function releases.prepare_retry(txn, settings)
   local method = txn.sf:method()
   if method ~= 'GET' and method ~= 'HEAD' then return delays.include_write(txn) end
+  local scope = settings['retry-404'] or 'assets'
+  if scope == 'off' or scope == 'assets' and not is_asset(txn.sf:path()) then return end
   if txn.f:req_fhdr_cnt('upgrade') > 0 then return end
   -- A process that is stopping has closed the listener of the second hop.
   if txn.sf:stopping() ~= '0' then return end

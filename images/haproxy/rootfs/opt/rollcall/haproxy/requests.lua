@@ -5,6 +5,7 @@
 local basic_auth = require('basic-auth')
 local body_limit = require('body-limit')
 local clients = require('clients')
+local etags = require('etags')
 local forward_auth = require('forward-auth')
 local guarded_paths = require('guarded-paths')
 local headers = require('headers')
@@ -38,6 +39,7 @@ local function apply(txn, settings)
   if settings.host then txn.http:req_set_header('host', settings.host) end
   -- These headers often carry credentials.
   if not is_anonymous then headers.change(txn, 'req', settings['request-header']) end
+  if settings.compression == 'on' then etags.restore(txn) end
   txn:unset_var('txn.settings')
 end
 
@@ -62,7 +64,7 @@ function requests.read_settings(txn)
   -- A process that is stopping has closed the listener of the second hop.
   if settings.compression == 'on' and txn.sf:stopping() == '0' then txn:set_var('txn.compress', true) end
   configure_backend(txn, settings)
-  if settings['in-deploy'] then releases.prepare_retry(txn) end
+  if settings['in-deploy'] then releases.prepare_retry(txn, settings) end
   if #settings['response-header'] > 0 then txn:set_var('txn.answer', true) end
   if not settings['rate-limit'] then return apply(txn, settings) end
   -- A rule counts the request under this key, and then calls apply_settings.
@@ -78,7 +80,7 @@ function requests.read_backend_settings(txn) configure_backend(txn, settings_for
 function requests.read_internal_settings(txn)
   local settings = settings_for(txn)
   configure_backend(txn, settings)
-  if settings['in-deploy'] then releases.prepare_retry(txn) end
+  if settings['in-deploy'] then releases.prepare_retry(txn, settings) end
 end
 
 return requests
