@@ -42,7 +42,13 @@ beforeAll(async () => {
     startScripted(cluster, 'shop', { ...shop, release: 'a' }, 'a'),
     startScripted(cluster, 'shop', { ...shop, release: 'b' }, 'b'),
     ...['c', 'd'].map((release) =>
- startScripted(cluster, 'strict', { route: 'strict.example', settings: ['retry-404=off'], release }, release)),
+      startScripted(
+        cluster,
+        'strict',
+        { route: 'strict.example', settings: ['retry-404=off'], release },
+        release,
+      ),
+    ),
   ]);
   old = first;
   web = [first, ...others.slice(0, 2)];
@@ -136,9 +142,9 @@ describe('while two releases run', () => {
     ['GET', 425],
   ])('a %s that gets %i is not repeated', async (method, status) => {
     await inSteadyRotation(ha, async (attempt) => {
-      expect((await send(ha, `x/${status}-${attempt}.js`, { method, headers: script({ status }) })).status).toBe(
-        status,
-      );
+      expect(
+        (await send(ha, `x/${status}-${attempt}.js`, { method, headers: script({ status }) })).status,
+      ).toBe(status);
       expect(await timesRequested(`/${status}-${attempt}.js`)).toBe(1);
     });
   });
@@ -164,11 +170,14 @@ describe('once the old node is drained', () => {
     });
   });
 
-  it.each([{ status: 500 }, { status: 425 }, { hangsUp: true }])('a 404 stays one if it fails with %j', async (failure) => {
-    await inSteadyRotation(ha, async () => {
-      expect(await outcomes('x/app.js', { headers: onlyIn('none', failure) })).toEqual(['404 new']);
-    });
-  });
+  it.each([{ status: 500 }, { status: 425 }, { hangsUp: true }])(
+    'a 404 stays one if it fails with %j',
+    async (failure) => {
+      await inSteadyRotation(ha, async () => {
+        expect(await outcomes('x/app.js', { headers: onlyIn('none', failure) })).toEqual(['404 new']);
+      });
+    },
+  );
 
   it('nothing is retried after it has stopped', async () => {
     const stoppedAt = new Date().toISOString();

@@ -26,6 +26,7 @@ import type { Maintenance } from './maintenance.ts';
 import { otherBalancers } from './other-balancers.ts';
 import type { BalancerState, Reconciler, ReconcilerOptions } from './reconciliation/reconciler.ts';
 import type { NodeResponseCounter } from './requests/node-responses.ts';
+import type { RedirectLoops } from './requests/redirect-loops.ts';
 import { forgetRemovedServices } from './routes/service-files.ts';
 import type { Reachability } from './servers/node-connection.ts';
 import type { NodeConnections, NodeConnectionsOptions } from './servers/node-connections.ts';
@@ -61,6 +62,7 @@ export interface BalancerOptions {
   readonly history: EventHistory;
   readonly maintenance: Pick<Maintenance, 'services' | 'follow' | 'update'>;
   readonly responses: Pick<NodeResponseCounter, 'follow'>;
+  readonly redirectLoops?: RedirectLoops;
   /** Undefined if HTTPS is disabled or failed to start. */
   readonly https?: Https | undefined;
   /** Both are undefined without port holders. */
@@ -167,6 +169,7 @@ export class Balancer implements RunningRole {
     const { state, changes } = this.#reconciler;
     const { template, adminPort, failedGraceSeconds, hardStopSeconds } = context.config;
     const { problem } = configuration;
+    const redirectProblem = this.#options.redirectLoops?.problem;
     return {
       servers: serverStatuses(state),
       services: serviceStatuses(state, maintenance.services, configuration.appliesSettings),
@@ -180,6 +183,7 @@ export class Balancer implements RunningRole {
       runtimeChanges: changes,
       oldWorkers: state.current?.oldWorkers.length ?? 0,
       ...(problem !== undefined && { templateProblem: problem }),
+      ...(redirectProblem !== undefined && { redirectProblem }),
       ...(https && { https: https.status() }),
       settings: {
         template: template ?? 'default',

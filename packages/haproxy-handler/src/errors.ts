@@ -10,6 +10,7 @@ export const BALANCER_ERRORS = {
   OPEN_FILES_LIMIT: "Raise the container's limit, for example with `docker run --ulimit nofile=65536`.",
   TEMPLATE_MISSING: 'Mount the template there, or unset ROLLCALL_TEMPLATE to use the built-in one.',
   BACKEND_MISSING: 'Add a "backend web" section that contains {{> servers}} to the template.',
+  CLIENT_CA_UNUSED: 'Copy the {{#if clientCaFile}} parts from `rollcall render --print-template`.',
   CONFIGURATION_REFUSED: 'Fix the line that HAProxy reports. The balancer retries when the template changes.',
   START_FAILED:
     "See the end of HAProxy's log and fix the template. The balancer retries when the template changes.",

@@ -22,6 +22,7 @@ import { STATS_PORT, WEB_PORT } from './ports.ts';
 import { Reconciler } from './reconciliation/reconciler.ts';
 import { metricsText } from './requests/metrics.ts';
 import { NodeResponseCounter } from './requests/node-responses.ts';
+import { RedirectLoops } from './requests/redirect-loops.ts';
 import { RequestSource } from './requests/request-source.ts';
 import { RequestStatistics } from './requests/request-statistics.ts';
 import { SharedRates } from './requests/shared-rates.ts';
@@ -104,6 +105,7 @@ async function start(context: Context<BalancerConfig>): Promise<Balancer> {
   await history.load();
   const requests = new RequestStatistics();
   const responses = new NodeResponseCounter();
+  const redirectLoops = new RedirectLoops(steadyNow);
   let connections: NodeConnections | undefined;
   await RequestSource.listen(
     paths.REQUESTS_SOCKET,
@@ -113,6 +115,7 @@ async function start(context: Context<BalancerConfig>): Promise<Balancer> {
         responses.add(request);
         connections?.requestEnded(request);
       },
+      noteRedirectLoop: (host) => redirectLoops.add(host),
       note: (notice) => responses.note(notice),
     },
     log,
@@ -182,6 +185,7 @@ async function start(context: Context<BalancerConfig>): Promise<Balancer> {
     nodeFiles,
     history,
     responses,
+    redirectLoops,
     https,
     gate,
     portHolders,

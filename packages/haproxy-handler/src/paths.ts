@@ -24,6 +24,8 @@ export const CERTIFICATES = `${RUN}/certificates`;
 export const HTTPS_HOSTS_FILE = `${RUN}/https-hosts.map`;
 /** The root certificate of the local CA, for users to import. */
 export const LOCAL_ROOT_FILE = `${RUN}/local-ca.pem`;
+/** The certificates of ROLLCALL_CLIENT_CA. */
+export const CLIENT_CA_FILE = `${RUN}/client-ca.pem`;
 /** Users mount custom certificates here. */
 export const CUSTOM_CERTIFICATES = '/etc/rollcall/certificates';
 /** This belongs on a volume, because CAs issue only a few certificates per host and week. */

@@ -72,6 +72,8 @@ export interface BalancerStatus {
   readonly oldWorkers: number;
   /** Why the configured template is not in use. */
   readonly templateProblem?: string;
+  /** A recent redirect loop behind a CDN, and how to stop it. */
+  readonly redirectProblem?: string;
   /** Absent if HTTPS is disabled or failed to start. */
   readonly https?: HttpsStatus;
   readonly settings: {

@@ -1,5 +1,5 @@
 import { type ConfigOf, integer, oneOf, parsed } from '@rollcall/handler';
-import { parseNetworks } from '@rollcall/service-settings';
+import { parseProxies } from '@rollcall/service-settings';
 import { DEFAULT_MAX_HEADER_KB, DEFAULT_UPLOAD_WINDOW_KB } from './configuration/buffers.ts';
 import { type HeldPort, parseHeldPorts } from './held-ports/parse.ts';
 import { httpsVariables } from './https/variables.ts';
@@ -40,8 +40,15 @@ export const variables = {
     name: 'ROLLCALL_TRUSTED_PROXIES',
     about: 'Upstream proxies whose X-Forwarded-For, -Proto, -Host and -Port headers are trusted',
     fallback: [],
-    allowed: 'a comma-separated list of addresses and networks, such as 10.0.0.0/8 or fd00::/8',
-    parse: parseNetworks,
+    allowed:
+      'a comma-separated list of addresses and networks, such as 10.0.0.0/8 or fd00::/8, or `cloudflare`',
+    parse: parseProxies,
+  }),
+  trustForwardedHost: oneOf({
+    name: 'ROLLCALL_TRUST_FORWARDED_HOST',
+    about: 'Whether X-Forwarded-Host and -Port from trusted proxies other than `cloudflare` are kept',
+    fallback: 'on',
+    words: ['on', 'off'],
   }),
   proxyProtocol: oneOf({
     name: 'ROLLCALL_PROXY_PROTOCOL',

@@ -1,4 +1,5 @@
 import { duration, size, withUnit } from './values/amounts.ts';
+import { CLOUDFLARE } from './values/cloudflare.ts';
 import { headerChange, headerNames, withoutHeaderValue } from './values/headers.ts';
 import { parseNetworks, withoutHostBits } from './values/networks.ts';
 import { authEndpoint, hostHeader, pathPrefix, redirectHost } from './values/targets.ts';
@@ -46,7 +47,8 @@ function oneOf(...words: readonly string[]) {
 
 function parseAllowList(text: string): string | undefined {
   const entries = text.split(',').map((entry) => {
-    if (entry.trim().toLowerCase() === CLUSTER_MEMBERS) return CLUSTER_MEMBERS;
+    const word = entry.trim().toLowerCase();
+    if (word === CLUSTER_MEMBERS || word === CLOUDFLARE) return word;
     return parseNetworks(entry)?.map(withoutHostBits)[0];
   });
   return entries.includes(undefined) ? undefined : entries.join(',');
@@ -55,10 +57,11 @@ function parseAllowList(text: string): string | undefined {
 const definitions = [
   {
     name: 'allow-from',
-    examples: ['10.0.0.0/8,::1', 'cluster'],
+    examples: ['10.0.0.0/8,::1', 'cluster', 'cloudflare'],
     description:
-      'Only these addresses and ranges have access; `cluster` stands for all members. Other clients get 403, and their TCP connections are closed.',
-    expected: 'a comma-separated list of IP addresses, CIDR ranges such as 10.0.0.0/8, or `cluster`',
+      'Only these addresses and ranges have access; `cluster` stands for all members, and `cloudflare` for whatever comes [through Cloudflare](../guides/cdn.md#accept-only-the-cdn). Other clients get 403, and their TCP connections are closed.',
+    expected:
+      'a comma-separated list of IP addresses, CIDR ranges such as 10.0.0.0/8, `cluster` or `cloudflare`',
     parse: parseAllowList,
     explain: (list) => `clients outside ${list} are rejected`,
     status: 403,

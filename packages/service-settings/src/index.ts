@@ -21,5 +21,6 @@ export {
 export { expandPasswordFiles, isPasswordFile } from './password-files.ts';
 export { upstreamRequest } from './rewrites.ts';
 export { findRoute, type RequestUrl, type RoutedService, splitRoute } from './routing.ts';
+export { CLOUDFLARE, CLOUDFLARE_NETWORKS, expandNetworks, parseProxies } from './values/cloudflare.ts';
 export { hexPrefixes, parseNetworks } from './values/networks.ts';
 export { isPasswordHash, splitUser } from './values/users.ts';

@@ -20,6 +20,7 @@ it.each([
   ['timeout=30', 'timeout', '30000'],
   ['timeout=500ms', 'timeout', '500'],
   ['idleTimeout=2H', 'idle-timeout', '7200000'],
+  ['allow-from=::1, CloudFlare', 'allow-from', '::1,cloudflare'],
   ['allow_from=10.1.2.3/8, ::1, Cluster', 'allow-from', '10.0.0.0/8,::1,cluster'],
   [`BasicAuth=${APR1}`, 'basic-auth', APR1],
   ['forward-auth=login', 'forward-auth', 'login/'],

@@ -89,7 +89,13 @@ export function isDrained(status: ReadStatus | undefined): boolean {
 /** How a balancer sees the cluster. */
 export type BalancerView = Pick<
   BalancerStatus,
-  'services' | 'refused' | 'refusedClaims' | 'templateProblem' | 'https' | 'acceptsHeldPorts'
+  | 'services'
+  | 'refused'
+  | 'refusedClaims'
+  | 'templateProblem'
+  | 'redirectProblem'
+  | 'https'
+  | 'acceptsHeldPorts'
 > & {
   readonly servers: readonly Server[];
   /** The event history of each node. */
@@ -139,6 +145,7 @@ const balancerViewSchema = v.object({
     }),
   ),
   acceptsHeldPorts: v.exactOptional(v.boolean()),
+  redirectProblem: v.exactOptional(v.string()),
   templateProblem: v.exactOptional(v.string()),
   https: v.exactOptional(
     v.object({

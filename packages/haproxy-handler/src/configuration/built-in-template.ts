@@ -4,6 +4,7 @@ import abortOnClose from './partials/abort-on-close.hbs';
 import accessLog from './partials/access-log.hbs';
 import acmeChallenge from './partials/acme-challenge.hbs';
 import backendChoice from './partials/backend-choice.hbs';
+import clientCertificates from './partials/client-certificates.hbs';
 import compression from './partials/compression.hbs';
 import defaults from './partials/defaults.hbs';
 import forwardedHeaders from './partials/forwarded-headers.hbs';
@@ -16,6 +17,7 @@ import logDefaults from './partials/log-defaults.hbs';
 import nativeSettings from './partials/native-settings.hbs';
 import plainRequests from './partials/plain-requests.hbs';
 import rates from './partials/rates.hbs';
+import redirectLoops from './partials/redirect-loops.hbs';
 import requestChecks from './partials/request-checks.hbs';
 import requestRing from './partials/request-ring.hbs';
 import routing from './partials/routing.hbs';
@@ -30,12 +32,14 @@ import tcpDefaults from './partials/tcp-defaults.hbs';
 import tcpPorts from './partials/tcp-ports.hbs';
 import tlsPorts from './partials/tls-ports.hbs';
 import trustedProxies from './partials/trusted-proxies.hbs';
+import trustedSources from './partials/trusted-sources.hbs';
 
 const PARTIALS: Readonly<Record<string, string>> = {
   'abort-on-close': abortOnClose,
   'access-log': accessLog,
   'acme-challenge': acmeChallenge,
   'backend-choice': backendChoice,
+  'client-certificates': clientCertificates,
   compression,
   defaults,
   'forwarded-headers': forwardedHeaders,
@@ -48,6 +52,7 @@ const PARTIALS: Readonly<Record<string, string>> = {
   'native-settings': nativeSettings,
   'plain-requests': plainRequests,
   rates,
+  'redirect-loops': redirectLoops,
   'request-checks': requestChecks,
   'request-ring': requestRing,
   routing,
@@ -62,6 +67,7 @@ const PARTIALS: Readonly<Record<string, string>> = {
   'tcp-ports': tcpPorts,
   'tls-ports': tlsPorts,
   'trusted-proxies': trustedProxies,
+  'trusted-sources': trustedSources,
 };
 
 /** Replaces each line `{{> name}}` with that partial as it is written. `{{> servers}}` is left to the renderer. */

@@ -13,6 +13,7 @@ import {
 import { FINGERPRINT_VARIABLE } from '../haproxy/output.ts';
 import type { NameHolders } from '../held-ports/name-holders.ts';
 import type { PortHolders } from '../held-ports/port-holders.ts';
+import { requireClientCertificateRules } from '../https/client-ca.ts';
 import {
   CERTIFICATE_LIST,
   HANDLER_SOCKET,
@@ -28,6 +29,7 @@ import { endpoint, isTcp, type Server, serviceOf, WEB } from '../server.ts';
 import { bufferSizes, DEFAULT_MAX_HEADER_KB, DEFAULT_UPLOAD_WINDOW_KB } from './buffers.ts';
 import { withPortHolders } from './held-binds.ts';
 import { acceptsNamedPorts, withNamedPorts } from './named-binds.ts';
+import { type ProxyValues, proxyValues } from './proxy-values.ts';
 import { serverWords } from './server-words.ts';
 import { builtInTemplate, type TemplateSource } from './templates.ts';
 
@@ -41,10 +43,14 @@ export interface ConfigurationValues {
   readonly hardStopSeconds: number;
   /** Whether to listen on IPv6 as well. Default true. */
   readonly ipv6?: boolean;
-  /** The addresses and networks of trusted proxies, such as `10.0.0.0/8`. Default none. */
+  /** The addresses and networks of trusted proxies, such as `10.0.0.0/8`, or `cloudflare`. Default none. */
   readonly trustedProxies?: readonly string[];
   /** Whether the trusted proxies use the PROXY protocol. Default false. */
   readonly proxyProtocol?: boolean;
+  /** Whether X-Forwarded-Host and -Port from trusted proxies are kept. Default true. */
+  readonly trustForwardedHost?: boolean;
+  /** The CA whose client certificate every public request needs. Default none. */
+  readonly clientCaFile?: string;
   /** Whether sticky sessions are enabled. Default true. */
   readonly sticky?: boolean;
   /** The account thumbprint for responses to ACME challenges; see `Identity`. HTTPS is disabled without it. */
@@ -120,8 +126,8 @@ interface TemplateValues
       Omit<ConfigurationValues, 'servers' | 'sections' | 'trustedProxies' | 'accessLog' | 'maxHeaderKb'>
     >,
     ReturnType<typeof bufferSizes>,
+    ProxyValues,
     BackendValues {
-  readonly trustedProxies: readonly { readonly network: string }[];
   readonly services: readonly BackendValues[];
   readonly tcpPorts: readonly { readonly port: number }[];
   /** Ports for calls by name. */
@@ -172,7 +178,7 @@ interface ServerValues extends Omit<Server, 'mode' | 'backend' | 'protocol'> {
 
 /**
  * Renders a configuration. Pure. Throws `TemplateError`, and `BalancerError` BACKEND_MISSING for a template without a
- * backend `web`.
+ * backend `web`, or CLIENT_CA_UNUSED.
  */
 export function makeConfiguration(
   template: TemplateSource,
@@ -192,6 +198,7 @@ export function makeConfiguration(
       `The configuration generated from ${file} has no backend "web"`,
     );
   }
+  if (values.clientCaFile) requireClientCertificateRules(body, file);
   const withoutServers = compiled.render({ ...all, omitServers: true });
   const placed = placesIn(withoutServers, names);
   const withSockets = (text: string) =>
@@ -277,6 +284,8 @@ function templateValues(
   return {
     ipv6: true,
     proxyProtocol: false,
+    trustForwardedHost: true,
+    clientCaFile: '',
     sticky: true,
     splice: true,
     abortOnClose: true,
@@ -284,7 +293,7 @@ function templateValues(
     webPort: WEB_PORT,
     ...rest,
     ...backendValues(WEB, backends.get(WEB) ?? []),
-    trustedProxies: trustedProxies.map((network) => ({ network })),
+    ...proxyValues(trustedProxies),
     services: [...backends].map(([name, group]) => backendValues(name, group)),
     tcpPorts: ports((name) => !isTlsPort(name) && !isInternalPort(name)).map((port) => ({ port })),
     // An unused internal port may still be listed when a route takes the same port.

@@ -1,6 +1,7 @@
 import { settings } from '@rollcall/handler';
 import type { Log } from '@rollcall/membership';
 import { canListenOnIpv6, canSplice } from '../haproxy/start-problems.ts';
+import { CLIENT_CA_FILE } from '../paths.ts';
 import { PUBLIC_WEB_PORT } from '../ports.ts';
 import { servesNames } from '../routes/service-names.ts';
 import type { BalancerConfig } from '../variables.ts';
@@ -26,7 +27,11 @@ export async function configurationSettings(
       'ROLLCALL_SERVICE_NAMES=on has no effect unless ROLLCALL_PUBLISHED_PORTS is set and omits port 80';
     log.warn({}, message);
   }
-  if (http3 === 'on' && acmeThumbprint !== undefined) {
+  if (config.clientCa && config.https === 'off')
+    log.warn({}, 'ROLLCALL_CLIENT_CA rejects every request unless ROLLCALL_HTTPS is on');
+  if (config.clientCa && http3 === 'on') {
+    log.warn({}, 'ROLLCALL_QUIC=on has no effect while ROLLCALL_CLIENT_CA is set');
+  } else if (http3 === 'on' && acmeThumbprint !== undefined) {
     const message =
       "ROLLCALL_QUIC=on slows down distant clients' uploads with HAProxy 3.0; turn it off if your app receives large files";
     log.info({}, message);
@@ -39,6 +44,8 @@ export async function configurationSettings(
     splice: await canSplice(),
     trustedProxies,
     proxyProtocol: proxyProtocol === 'on',
+    trustForwardedHost: config.trustForwardedHost === 'on',
+    ...(config.clientCa && { clientCaFile: CLIENT_CA_FILE }),
     sticky: sticky === 'on',
     accessLog,
     waitSeconds,
@@ -49,7 +56,7 @@ export async function configurationSettings(
     ...(acmeThumbprint !== undefined && {
       acmeThumbprint,
       hstsSeconds,
-      ...(http3 === 'on' && { http3Port: httpsPort }),
+      ...(http3 === 'on' && !config.clientCa && { http3Port: httpsPort }),
     }),
   };
 }

@@ -100,6 +100,7 @@ export class Https {
     const localIssuer = new LocalIssuer(identity.localCaKey);
     const root = await storage.localRoot(localIssuer).catch(() => localIssuer.createRoot());
     await writeIfChanged(paths.LOCAL_ROOT_FILE, root, { durable: false });
+    if (config.clientCa) await writeIfChanged(paths.CLIENT_CA_FILE, config.clientCa, { durable: false });
     const server = new ServedCertificates({
       haproxy,
       lock,

@@ -1,5 +1,6 @@
 import type { ExternalAccount } from '@rollcall/certificates';
 import { integer, oneOf, parsed } from '@rollcall/handler';
+import { parseClientCa } from './client-ca.ts';
 import { type HostRules, parseHostRules } from './hosts.ts';
 
 const SECRET_BYTES_MIN = 32;
@@ -38,6 +39,14 @@ export const httpsVariables = {
     about: 'Serve HTTP/3, which also needs UDP port 443',
     fallback: 'off',
     words: ['on', 'off'],
+  }),
+  clientCa: parsed<string | undefined>({
+    name: 'ROLLCALL_CLIENT_CA',
+    about: "The CA whose client certificate every public HTTP request needs, as for a CDN's origin pulls",
+    fallback: undefined,
+    allowed: "certificates in PEM format, including the CA's root; use ROLLCALL_CLIENT_CA_FILE for a path",
+    secret: true,
+    parse: parseClientCa,
   }),
   httpsSecret: parsed<Buffer | undefined>({
     name: 'ROLLCALL_HTTPS_SECRET',

@@ -3,6 +3,7 @@ import { createServer, type Server } from 'node:net';
 import { StringDecoder } from 'node:string_decoder';
 import type { Log } from '@rollcall/membership';
 import { parseNoticeLine, type RequestNotice } from './notice-line.ts';
+import { parseRedirectLoop } from './redirect-loops.ts';
 import { type EndedRequest, parseRequestLine } from './request-line.ts';
 
 /** An unterminated line is discarded beyond this length. */
@@ -14,14 +15,17 @@ const GATHER_MS = 20;
 export interface RequestListener {
   add(request: EndedRequest): void;
   note(notice: RequestNotice): void;
+  noteRedirectLoop?(host: string): void;
 }
 
 /** Passes on what a line of HAProxy's log reports about a request, if anything. */
 export function readLogLine(line: string, listener: RequestListener): void {
   const request = parseRequestLine(line);
   const notice = request ? undefined : parseNoticeLine(line);
+  const loopingHost = request ? undefined : parseRedirectLoop(line);
   if (request) listener.add(request);
   if (notice) listener.note(notice);
+  if (loopingHost) listener.noteRedirectLoop?.(loopingHost);
 }
 
 /** Receives HAProxy's log line for each request. HAProxy buffers up to 1 MiB while the handler is down. */

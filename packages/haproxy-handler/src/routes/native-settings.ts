@@ -5,7 +5,9 @@
  * Custom templates contain copies of these rules and would ignore a new kind of setting, so one needs a new key.
  */
 import {
+  CLOUDFLARE,
   CLUSTER_MEMBERS,
+  expandNetworks,
   hexPrefixes,
   type ParsedSettings,
   type SettingName,
@@ -34,7 +36,7 @@ export function nativeEntries(backend: string, { values, isClosed }: ParsedSetti
   const byName = new Map(parameters.filter((parameter) => parameter !== undefined));
   // A header that is changed twice also needs Lua.
   if (byName.size < parameters.length) return [];
-  const networks = values.get('allow-from')?.[0]?.split(',') ?? [];
+  const networks = expandNetworks(values.get('allow-from')?.[0]?.split(',') ?? []);
   const prefixes = networks.filter((network) => network !== CLUSTER_MEMBERS).flatMap(hexPrefixes);
   return [
     [
@@ -48,7 +50,7 @@ export function nativeEntries(backend: string, { values, isClosed }: ParsedSetti
 function parameterFor(name: SettingName, value: string): Entry | undefined {
   switch (name) {
     case 'allow-from':
-      return [name, 'on'];
+      return [name, value.split(',').includes(CLOUDFLARE) ? CLOUDFLARE : 'on'];
     case 'max-body':
     case 'timeout':
     case 'idle-timeout':

@@ -4,6 +4,8 @@
  */
 import type { Route } from '@rollcall/membership';
 import {
+  CLOUDFLARE,
+  CLOUDFLARE_NETWORKS,
   CLUSTER_MEMBERS,
   firstSegment,
   foldPath,
@@ -30,6 +32,8 @@ export interface SettingsInput {
 
 type Entry = [key: string, value: string];
 
+const CLOUDFLARE_ENTRY: Entry = [`NETWORKS:${CLOUDFLARE}`, CLOUDFLARE_NETWORKS.join(',')];
+
 export function settingsEntries({
   settings,
   routes,
@@ -55,13 +59,16 @@ export function settingsEntries({
     const native = states.length === 0 && !isTcp(backend) ? nativeEntries(backend, parsed) : [];
     return [[settingsKey(backend), text], ...native];
   });
-  const allowsMembers = [...settings.values()].some(({ values }) =>
-    values.get('allow-from')?.[0]?.split(',').includes(CLUSTER_MEMBERS),
+  const allowed = new Set(
+    [...settings.values()].flatMap(({ values }) => values.get('allow-from')?.[0]?.split(',') ?? []),
   );
   return [
     ...perService,
     ...(checked.size > 0 ? guardedPathEntries(services) : []),
-    ...(allowsMembers ? memberAddresses.map((address): Entry => [`MEMBER:${address}`, 'on']) : []),
+    ...(allowed.has(CLOUDFLARE) ? [CLOUDFLARE_ENTRY] : []),
+    ...(allowed.has(CLUSTER_MEMBERS)
+      ? memberAddresses.map((address): Entry => [`MEMBER:${address}`, 'on'])
+      : []),
   ];
 }
 

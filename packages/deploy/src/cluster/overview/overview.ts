@@ -163,7 +163,7 @@ export function buildOverview(cluster: string, observed: Observations): Overview
     refused: [...views].flatMap(([by, view]) => view?.refused.map((member) => ({ by, ...member })) ?? []),
     problems: containers.flatMap(({ id, node, name }) => {
       const view = balancerView(statuses.get(id));
-      const known = [problems.get(id), view?.templateProblem, view?.https?.problem];
+      const known = [problems.get(id), view?.templateProblem, view?.https?.problem, view?.redirectProblem];
       const subject = { node, ...(shared.has(node) && { container: name }) };
       return [...new Set(known)].flatMap((problem) =>
         problem === undefined ? [] : [{ ...subject, problem }],

@@ -25,13 +25,32 @@ function clients.id(txn)
   return (expanded:match('%x+:%x+:%x+:%x+') or address) .. '::/64'
 end
 
+local function contains(networks, source)
+  local address = core.parse_addr(source)
+  for _, network in ipairs(networks) do
+    if core.match_addr(address, network) then return true end
+  end
+  return false
+end
+
+local cloudflare_networks = {}
+
+local function is_cloudflare(source)
+  if #cloudflare_networks == 0 then
+    -- HAProxy may interrupt this loop for another request, which must not see part of the list.
+    local networks = {}
+    for text in (routes.exact('NETWORKS:cloudflare') or ''):gmatch('[^,]+') do table.insert(networks, core.parse_addr(text)) end
+    cloudflare_networks = networks
+  end
+  return source and contains(cloudflare_networks, source)
+end
+
 function clients.is_allowed(txn, list)
   if not list then return true end
   local source = txn.sf:src()
-  local address = core.parse_addr(source)
-  for _, network in ipairs(list.networks) do
-    if core.match_addr(address, network) then return true end
-  end
+  if contains(list.networks, source) then return true end
+  -- If Cloudflare is a trusted proxy, the source is already its visitor.
+  if list.cloudflare and (is_cloudflare(source) or is_cloudflare(txn:get_var('txn.proxy'))) then return true end
   if not list.members then return false end
   local function is_member() return routes.exact('MEMBER:' .. source) ~= nil end
   wait_for_join(JOIN_SECONDS, is_member)

@@ -19,7 +19,13 @@ end
 local function parse_allow_list(value)
   local list = { networks = {} }
   for _, entry in ipairs(split(value)) do
-    if entry == 'cluster' then list.members = true else table.insert(list.networks, core.parse_addr(entry)) end
+    if entry == 'cluster' then
+      list.members = true
+    elseif entry == 'cloudflare' then
+      list.cloudflare = true
+    else
+      table.insert(list.networks, core.parse_addr(entry))
+    end
   end
   return list
 end

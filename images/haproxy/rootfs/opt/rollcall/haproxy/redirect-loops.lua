@@ -1,0 +1,17 @@
+-- If an untrusted proxy forwards an HTTPS request over HTTP, the balancer or the app may redirect it to the URL that the
+-- visitor has just requested. This reports such a response to the handler (requests/redirect-loops.ts).
+
+-- Returns the host without its port, and the path without the query.
+local function split(url)
+  local authority, path = url:match('^([^/?]*)([^?]*)')
+  return authority:match('^[^:]*'):lower(), path
+end
+
+return function(txn)
+  local target = txn.sf:res_fhdr('location'):match('^https://(.*)$')
+  if not target then return end
+  local host, path = split(txn:get_var('txn.secure_url'))
+  local target_host, target_path = split(target)
+  -- This level stays out of the access log.
+  if host == target_host and path == target_path then txn:Debug('redirect-loop ' .. host) end
+end
