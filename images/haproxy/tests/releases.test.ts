@@ -157,6 +157,48 @@ describe('while two releases run', () => {
   });
 });
 
+describe('with compression', () => {
+  const MARKED = 'W/"v1-rollcall-gzip"';
+  const tagged = (etag: string, status = 200) => ({
+    'accept-encoding': 'gzip',
+    ...script({
+      status,
+      headers: [
+        ['content-type', 'application/json'],
+        ['etag', etag],
+      ],
+    }),
+  });
+
+  it.each([
+    ['GET', '"v1"', MARKED],
+    ['PUT', '"v1"', MARKED],
+    ['GET', 'W/"v1"', 'W/"v1"'],
+  ])('the response to a %s with the ETag %s satisfies If-Match', async (method, etag, sent) => {
+    const { headers } = await send(ha, 'shop.example/order', { method, headers: tagged(etag) });
+    expect(headers).toMatchObject({ 'content-encoding': 'gzip', etag: sent });
+    const { received } = await send(ha, 'shop.example/order', {
+      method: 'PUT',
+      headers: { 'if-match': sent },
+    });
+    expect(received.headers['if-match']).toBe(etag);
+  });
+
+  it('lists of tags are restored, but If-Range and an uncompressed ETag stay as they are', async () => {
+    const conditions = { 'if-none-match': `W/"a,b", ${MARKED},"v2-rollcall-gzip"`, 'if-range': MARKED };
+    const { headers, received } = await send(ha, 'shop.example/order', {
+      headers: { ...tagged('"v3"'), ...conditions, 'accept-encoding': 'identity' },
+    });
+    expect(received.headers).toMatchObject({ 'if-none-match': 'W/"a,b", "v1","v2"', 'if-range': MARKED });
+    expect(headers.etag).toBe('"v3"');
+  });
+
+  it.each([MARKED, '"v1"'])('a 304 repeats the tag %s', async (etag) => {
+    const headers = { ...tagged('"v1"', 304), 'if-none-match': etag };
+    expect((await send(ha, 'shop.example/order', { headers })).headers.etag).toBe(etag);
+  });
+});
+
 describe('once the old node is drained', () => {
   beforeAll(async () => {
     await old.signalService('handler', '1');

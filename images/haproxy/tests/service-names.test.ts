@@ -35,8 +35,8 @@ const startOnPort = (service: string, port: number) =>
   });
 
 /** Sends a request as a container in the cluster's network does. */
-const call = (port: number, headers: Record<string, string>) =>
-  request(`http://${ha.container.address}:${port}/`, { headers });
+const call = (port: number, headers: Record<string, string>, path = '/') =>
+  request(`http://${ha.container.address}:${port}${path}`, { headers });
 
 beforeAll(async () => {
   cluster = await Cluster.open('service-names', AMPLE_TIME);
@@ -110,12 +110,12 @@ describe('a call by name', () => {
     expect(response.json()).toMatchObject({ node: 'api2' });
   });
 
-  it('is retried at the other release if it gets 404', async () => {
+  it('is retried at the other release if an asset gets 404', async () => {
     await startScripted(cluster, 'api', { ...SERVICES.api, release: '2' }, 'api3');
     await untilRouted(ha, ['api3']);
     const headers = { host: 'api:3000', ...script({ status: 404, releases: { 2: { status: 200 } } }) };
     await inSteadyRotation(ha, async () => {
-      for (let sent = 0; sent < 4; sent += 1) expect((await call(3000, headers)).status).toBe(200);
+      for (let sent = 0; sent < 4; sent += 1) expect((await call(3000, headers, '/app.js')).status).toBe(200);
     });
   });
 });

@@ -114,6 +114,15 @@ it('up --balancer-volume mounts custom certificates and pages, and later command
   await cluster.succeed('maintenance', 'web', '--undo');
 });
 
+it('ps explains the redirect loop behind a CDN that connects over HTTP', async () => {
+  const headers = { host: HOST, 'x-forwarded-proto': 'https' };
+  for (let sent = 0; sent < 5; sent += 1)
+    expect((await request(`http://127.0.0.1:${cluster.http}/`, { headers })).status).toBe(308);
+  await until('the hint', () => cluster.succeed('ps'), {
+    accept: (text) => text.includes(`${HOST} seems to be in a redirect loop`),
+  });
+});
+
 it('up --no-https disables HTTPS, and --balancer-volume-rm unmounts one volume', async () => {
   await cluster.succeed('up', '--no-https', '--balancer-volume-rm', '/etc/rollcall/certificates');
   const { Mounts } = await stage.docker.getContainer(`${cluster.name}-ha`).inspect();

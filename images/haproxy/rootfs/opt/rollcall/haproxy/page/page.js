@@ -16,9 +16,10 @@ function withoutRemovedNodes(state) {
   return { ...state, servers: state.servers.filter(exists), refused: state.refused.filter(exists) };
 }
 
-function listProblems({ refused, refusedClaims, templateProblem, https, services }) {
+function listProblems({ refused, refusedClaims, templateProblem, redirectProblem, https, services }) {
   return [
     ...(templateProblem ? [`The template is not in use: ${templateProblem}`] : []),
+    ...(redirectProblem ? [redirectProblem] : []),
     ...(https?.problem ? [https.problem] : []),
     ...services.flatMap(({ service, refusedSettings = [] }) =>
       refusedSettings.map(({ setting, reason }) => `${service}: the setting ${setting} ${reason}`),
