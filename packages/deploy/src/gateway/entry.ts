@@ -3,7 +3,7 @@
  * because a compromised one can announce anything.
  */
 import { DEFAULT_ROUTE, INTERNAL_ROUTE, portRouteOf, type Route } from '@rollcall/membership';
-import { parseNetworks } from '@rollcall/service-settings';
+import { expandNetworks, parseProxies } from '@rollcall/service-settings';
 import type { Cluster } from '../cluster/cluster.ts';
 import { withUnmanagedNodes } from '../cluster/unmanaged.ts';
 import { all } from '../model/async.ts';
@@ -35,7 +35,7 @@ export async function readEntry(cluster: Cluster, desired: DesiredApp = {}): Pro
       ...(setting('ROLLCALL_ABORT_ON_CLOSE') === 'off' ? ['half-close'] : []),
     ],
     https: balancer?.spec.published?.https,
-    proxies: hasProxies ? [...(parseNetworks(setting('ROLLCALL_TRUSTED_PROXIES')) ?? [])].sort() : [],
+    proxies: hasProxies ? expandNetworks(parseProxies(setting('ROLLCALL_TRUSTED_PROXIES')) ?? []).sort() : [],
   };
 }
 
