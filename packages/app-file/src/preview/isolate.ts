@@ -108,7 +108,11 @@ function previewService(
     spec: {
       ...spec,
       ...(routes.length > 0 && { routes }),
-      env: { ...ownVariables(preview.name, preview.url), ...spec.env, ...(hasSchedule(spec) && { [jobVariables.schedule.name]: MANUAL }) },
+      env: {
+        ...ownVariables(preview.name, preview.url),
+        ...spec.env,
+        ...(hasSchedule(spec) && { [jobVariables.schedule.name]: MANUAL }),
+      },
       labels: { ...spec.labels, [PREVIEW_LABEL]: preview.cluster },
       extras,
     },
