@@ -41,7 +41,7 @@ export {
 } from './images/wrap/node-image.ts';
 export { thisProcess } from './lock/holder.ts';
 export { ClusterLock, WHOLE_SERVER } from './lock/lock.ts';
-export { type DriverKeys, multiHostRules, openDriver } from './open-driver.ts';
+export { type DriverKeys, driverKeys, multiHostRules, openDriver } from './open-driver.ts';
 export { requireAddresses } from './ports/address.ts';
 export {
   choosePorts,

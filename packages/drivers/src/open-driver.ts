@@ -12,6 +12,10 @@ export interface DriverKeys {
   readonly swarm?: SwarmSettings | undefined;
 }
 
+export function driverKeys({ swarm }: DriverKeys): DriverKeys {
+  return { swarm };
+}
+
 /** Undefined for an app on one host. */
 export function multiHostRules({ swarm }: DriverKeys): MultiHostRules | undefined {
   return swarm && swarmRules;

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { PREVIEW_LABEL, type Progress } from '@rollcall/deploy';
+import { driverKeys } from '@rollcall/drivers';
 import { type Route, tcpPortOf } from '@rollcall/membership';
 import type { App, AppService } from '../file/app.ts';
 import { type ClusterExtension, EXTENSION } from '../file/extension.ts';
@@ -81,9 +82,14 @@ function omissions({ services, cluster }: App): string[] {
 
 /** The keys are listed, so that a new one stays out of previews until someone has decided otherwise. */
 function clusterKeys(keys: ClusterExtension): ClusterExtension {
-  const { host, swarm, https, http, bind, preview, 'balancer-env': env = {} } = keys;
+  const { host, https, http, bind, preview, 'balancer-env': env = {} } = keys;
   return {
-    ...{ host, swarm, https, http, bind, preview },
+    ...driverKeys(keys),
+    host,
+    https,
+    http,
+    bind,
+    preview,
     'https-port': keys['https-port'],
     'balancer-image': keys['balancer-image'],
     'balancer-env': Object.fromEntries(
