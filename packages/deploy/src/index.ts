@@ -34,7 +34,14 @@ export { describeProblem, startCommand } from './cluster/overview/problem.ts';
 export { readOverview } from './cluster/overview/read-overview.ts';
 export { type ServiceLine, serviceLines, tcpPortsOf } from './cluster/overview/services.ts';
 export { markPending, NO_RELEASE, pendingRelease } from './cluster/pending.ts';
-export { readJob, readJobs, runJobNow, type ScheduledJob, setJobPaused } from './cluster/scheduled-jobs.ts';
+export {
+  jobProblems,
+  readJob,
+  readJobs,
+  runJobNow,
+  type ScheduledJob,
+  setJobPaused,
+} from './cluster/scheduled-jobs.ts';
 export {
   collectSecrets,
   type GivenSecrets,

@@ -11,7 +11,9 @@ import {
   type FoundContainer,
   findNode,
   type HistoryEvent,
+  hasSchedule,
   isLive,
+  jobProblems,
   joinText,
   liveBalancers,
   msg,
@@ -135,10 +137,11 @@ async function currentState(
   const isWorker = workerState(status) !== undefined;
   const kills = outOfMemoryNotes(status);
   if (!first) {
-    const serving = isWorker ? 'is running as a worker' : 'is in rotation at every balancer';
+    const kind = hasSchedule(container.spec) ? 'a scheduled job' : 'a worker';
+    const serving = isWorker ? `is running as ${kind}` : 'is in rotation at every balancer';
     const state = container.role === 'balancer' ? 'is ready' : serving;
     // Balancers keep a node that has a problem if its service has no healthy one.
-    const problems = [status?.problem ?? [], kills].flat();
+    const problems = [status?.problem ?? [], jobProblems(status, Date.now()), kills].flat();
     return `${title} ${state}${problems.length > 0 ? `, but ${problems.join('; ')}` : ''}`;
   }
   const more = status

@@ -39,7 +39,7 @@ function scheduleOf(status: ReadStatus | undefined): ScheduleStatus | undefined 
 }
 
 /** Describes a failed or overdue run. The result is empty for other nodes. */
-export function jobProblems(status: ReadStatus, now: number): string[] {
+export function jobProblems(status: ReadStatus | undefined, now: number): string[] {
   const schedule = scheduleOf(status);
   return schedule ? scheduleProblems(schedule, now).map(({ text }) => text) : [];
 }
