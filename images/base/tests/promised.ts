@@ -6,6 +6,8 @@ export interface Promises {
   readonly atMostMb?: number;
   /** The s6 services that the image adds to its parent's. */
   readonly services?: readonly string[];
+  /** Further s6 services, which do not run by default. */
+  readonly onDemand?: readonly string[];
   /** Variables that the tests start a container with; added to the parent's. */
   readonly env?: Readonly<Record<string, string>>;
   /** Harmless warnings in the log, in addition to the parent's. */
@@ -29,6 +31,7 @@ const inherited: Promises[] = await Promise.all(
 export const promised = {
   atMostMb: inherited.findLast(({ atMostMb }) => atMostMb !== undefined)?.atMostMb,
   services: inherited.flatMap(({ services = [] }) => services),
+  onDemand: inherited.flatMap(({ onDemand = [] }) => onDemand),
   /** The s6 services that the image does not inherit. */
   ownServices: inherited.at(-1)?.services ?? [],
   env: Object.assign({}, ...inherited.map(({ env }) => env)) as Readonly<Record<string, string>>,

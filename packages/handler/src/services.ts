@@ -112,7 +112,7 @@ export function servicesOf({
 }: Pick<Role, 'services' | 'backendTags'>): readonly Service[] {
   const own = services.map((service) => ({
     ...service,
-    waits: true,
+    waits: !service.onDemand,
     stop: { limitMs: STOP_TIMEOUT, ...service.stop },
   }));
   const node = nodeServices.map((service) =>

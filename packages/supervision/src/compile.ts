@@ -4,7 +4,7 @@ import { SupervisionError } from './errors.ts';
 import { FINISH_TIMEOUT_MS, finishScript } from './finish.ts';
 import { LINES, logScript, type Output, outputBeside } from './log.ts';
 import { checkScript, runScript } from './run.ts';
-import { backoffOf, type Service, WAITS } from './service.ts';
+import { backoffOf, ON_DEMAND, type Service, WAITS } from './service.ts';
 import { containerScripts, stopScripts } from './stop-sequence.ts';
 import { checkStopTime } from './stop-time.ts';
 
@@ -73,6 +73,7 @@ function serviceDirectory(service: Service, all: readonly Service[]): Record<str
   return {
     ...outputFiles(service, all),
     ...(service.waits && { down: setting(''), [WAITS]: setting('') }),
+    ...(service.onDemand && { down: setting(''), [ON_DEMAND]: setting('') }),
     'down-signal': setting(stop?.signal ?? 'SIGTERM'),
     ...Object.fromEntries(Object.entries(stopScripts(service)).map(([path, text]) => [path, script(text)])),
     'timeout-finish': setting(FINISH_TIMEOUT_MS),

@@ -47,6 +47,11 @@ export interface Stop {
    * remaining time, while the final log lines are still arriving.
    */
   readonly order?: number | 'last';
+  /**
+   * An absolute path. While this file exists, a stop waits for the service without sending the signal. The process that
+   * created the file removes it when it is prepared, and calls `Supervisor.down`.
+   */
+  readonly deferredBy?: string;
 }
 
 /**
@@ -99,6 +104,8 @@ export interface Service {
   readonly optional?: boolean;
   /** The service stays down until `Supervisor.begin` is called. */
   readonly waits?: boolean;
+  /** The service runs only between `Supervisor.up` and `down`. At other times, `statuses` omits it. */
+  readonly onDemand?: boolean;
   /**
    * The service belongs to the node itself, so it does not inherit the app's dynamic loader or Node.js
    * variables.
@@ -112,6 +119,7 @@ export function backoffOf({ restart }: Service): Backoff | undefined {
 
 /** Marks a service that is waiting for `Supervisor.begin`. s6 records that a service is down, but not why. */
 export const WAITS = 'data/waits';
+export const ON_DEMAND = 'data/on-demand';
 
 /**
  * Checks a service and returns it.
@@ -125,6 +133,7 @@ export function defineService(service: Service): Service {
 }
 
 const serviceName = /^[a-z][a-z0-9-]{0,31}$/;
+const absolutePath = /^\/[^\0]*$/;
 const variableName = /^[A-Za-z_][A-Za-z0-9_]*$/;
 
 function* problemsOf(service: Service): Generator<string, undefined> {
@@ -142,7 +151,7 @@ function* problemsOf(service: Service): Generator<string, undefined> {
     if (!variableName.test(name)) yield `environment: ${JSON.stringify(name)} is not a valid variable name`;
     if (value.includes('\0')) yield `environment.${name} must not contain a NUL character`;
   }
-  if (service.directory !== undefined && !/^\/[^\0]*$/.test(service.directory)) {
+  if (service.directory !== undefined && !absolutePath.test(service.directory)) {
     yield 'directory must be an absolute path';
   }
   if (service.port && !variableName.test(service.port.variable)) yield 'port.variable must name a variable';
@@ -168,11 +177,13 @@ function* readinessProblems(readiness: Readiness | undefined): Generator<string,
   }
 }
 
-function* stopProblems({ limitMs, overtimeMs, order }: Stop = {}): Generator<string, undefined> {
+function* stopProblems({ limitMs, overtimeMs, order, deferredBy }: Stop = {}): Generator<string, undefined> {
   if (order !== undefined && order !== 'last' && !isWhole(order, 0)) {
     yield 'stop.order must be a non-negative integer or "last"';
   }
   if (order === 'last' && overtimeMs !== undefined) yield 'stop.overtimeMs needs an order other than "last"';
+  if (deferredBy !== undefined && !absolutePath.test(deferredBy))
+    yield 'stop.deferredBy must be an absolute path';
   yield* limitProblems('stop.limitMs', limitMs);
   yield* limitProblems('stop.overtimeMs', overtimeMs);
 }

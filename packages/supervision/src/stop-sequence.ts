@@ -20,11 +20,13 @@ const LAST_LINES_SECONDS = '0.5';
  */
 export function stopScripts(service: Service): Record<string, string> {
   const { name, stop, waits } = service;
+  const unlessDeferred =
+    stop?.deferredBy === undefined ? '' : `if -n { eltest -e ${word(stop.deferredBy)} } `;
   const asking = `${SCRIPT}
 # Stops the service ${name}.
 ifelse -n { s6-svok . } { exit 0 }
 ${limitLines(stopStep(service).limit)}
-${waits ? NEVER_START : ''}foreground { if -n { eltest -e down } s6-svc -D . }
+${waits ? NEVER_START : ''}foreground { if -n { eltest -e down } ${unlessDeferred}s6-svc -D . }
 ${EXIT_IF_DOWN}`;
   if (stop?.overtimeMs === undefined)
     return { 'data/stop': `${asking}${killLines(name, 'the stop signal')}` };

@@ -5,7 +5,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { SupervisionError } from './errors.ts';
 import { word } from './execline.ts';
 import { run } from './program.ts';
-import { WAITS } from './service.ts';
+import { ON_DEMAND, WAITS } from './service.ts';
 import { parseStatus, type ServiceStatus, STATUS_FIELDS } from './status.ts';
 
 /** The signals that s6-svc sends. */
@@ -124,9 +124,11 @@ export class Supervisor {
     });
   }
 
-  /** Returns the status of every service, sorted by name. */
+  /** Returns the status of every service that is in use, sorted by name. */
   async statuses(): Promise<ServiceStatus[]> {
-    const names = serviceNames(await readdir(this.#scandir));
+    const isUnused = (name: string) =>
+      [ON_DEMAND, 'down'].every((file) => existsSync(join(this.#scandir, name, file)));
+    const names = serviceNames(await readdir(this.#scandir)).filter((name) => !isUnused(name));
     return await Promise.all(names.map((name) => this.status(name)));
   }
 

@@ -24,7 +24,7 @@ describe(`${image}, run by any user`, () => {
 
   it('has the promised services, and s6 as its first process', async () => {
     const { stdout } = await container.exec(['ls', SCANDIR]);
-    expect(stdout.trim().split('\n')).toEqual([...promised.services].sort());
+    expect(stdout.trim().split('\n')).toEqual([...promised.services, ...promised.onDemand].sort());
     expect((await container.exec(['cat', '/proc/1/comm'])).stdout).toBe('s6-svscan\n');
   });
 
