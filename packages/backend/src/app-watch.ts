@@ -8,6 +8,8 @@ export interface AppWatchParts {
   readonly before: Readiness;
   /** Checks the app once; never rejects. */
   readonly check: (before: Readiness, signal: AbortSignal) => Promise<CheckResult>;
+  /** Whether balancers rely on the checks to notice that the app hangs. */
+  readonly isWatched?: () => boolean;
   readonly onCheck: (readiness: Readiness, before: Readiness) => void;
 }
 
@@ -49,7 +51,10 @@ export class AppWatch {
       const before = this.#readiness;
       this.#readiness = afterCheck(before, result, Date.now());
       this.#parts.onCheck(this.#readiness, before);
-      await this.#wait(nextCheckMs(this.#readiness, { now: Date.now(), isMachineBusy: isMachineBusy() }));
+      const isWatched = this.#parts.isWatched?.();
+      await this.#wait(
+        nextCheckMs(this.#readiness, { now: Date.now(), isMachineBusy: isMachineBusy(), isWatched }),
+      );
     }
   }
 

@@ -1,11 +1,12 @@
 import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { BackendAnnouncement, Context, DrainBudget, RunningRole } from '@rollcall/handler';
-import type { BackendState, ServiceRoute, View } from '@rollcall/membership';
+import { type BackendState, type ServiceRoute, tcpPortOf, type View } from '@rollcall/membership';
 import type { ServiceStatus } from '@rollcall/supervision';
 import { announcedSettings } from './announced-settings.ts';
 import { AppWatch } from './app-watch.ts';
 import { askBalancers, liveBalancers } from './balancers.ts';
+import { BlockageWatch } from './blockage-watch.ts';
 import { appCheck, checkNode, type Probe } from './check.ts';
 import { CrashLoopDetector } from './crash-loop.ts';
 import { Drain } from './drain.ts';
@@ -13,6 +14,7 @@ import { logCheck } from './log-check.ts';
 import { NOT_CHECKED, notReadyYet, type Readiness } from './readiness.ts';
 import { initialRoutes, renewedRoutes, withEarliestTimes } from './service-routes.ts';
 import { type BackendStatus, backendStatus, type StateBefore } from './status.ts';
+import { unreadConnections } from './unread-connections.ts';
 import type { BackendConfig } from './variables.ts';
 
 /** A refresh normally takes a few ms, but blocks while the Serf agent is down. */
@@ -37,6 +39,16 @@ export function announcement(
     ...(protocol !== 'http' && { protocol }),
     ...(release !== undefined && { release }),
   };
+}
+
+/** Only an HTTP server is expected to read from every connection at once. */
+function watchForBlockage({ config, heartbeats }: Context<BackendConfig>): BlockageWatch | undefined {
+  if (!heartbeats || config.routes.some((route) => tcpPortOf(route) !== undefined)) return undefined;
+  return new BlockageWatch({
+    check: config.check.by,
+    heartbeats,
+    unread: () => unreadConnections(config.port),
+  });
 }
 
 /** Announces the node when its app is ready, and has the balancers drain it before it stops. */
@@ -76,7 +88,8 @@ export class Backend implements RunningRole {
     this.#sentState = before ? undefined : 'starting';
     const { config } = context;
     const { port, routes } = config;
-    const check = appCheck(config);
+    const blockage = watchForBlockage(context);
+    const check = { ...appCheck(config), ...(blockage && { onReaction: () => blockage.clear() }) };
     const { address } = context.node;
     this.#routes = initialRoutes(routes, before?.routes);
     this.#crashes = new CrashLoopDetector(services);
@@ -84,10 +97,12 @@ export class Backend implements RunningRole {
     this.#app = new AppWatch({
       before: before?.readiness ?? notReadyYet(Date.now()),
       check: async ({ ready: isReady }, signal) => {
+        blockage?.checkBegan();
         const result =
           this.#crashes.failure(Date.now()) ?? (await checkNode({ check, port, address, isReady }, signal));
         return result.passed && probe ? await probe(signal, { isReady }) : result;
       },
+      isWatched: () => check.by === 'http' && blockage?.isActive === true,
       onCheck: (readiness, before) => this.#appChecked(readiness, before),
     });
   }

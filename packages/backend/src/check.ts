@@ -39,6 +39,8 @@ export type AppCheck = Check & {
   readonly host?: string | undefined;
   readonly status?: StatusRange;
   readonly protocol?: BackendConfig['protocol'];
+  /** Called when the app responds, or closes the connection of a TCP check, which has passed by then. */
+  readonly onReaction?: () => void;
 };
 
 export function appCheck({
@@ -96,7 +98,7 @@ export function checkApp(
   host = LOCALHOST,
 ): Promise<CheckResult> {
   const at = { host, port };
-  if (check.by === 'tcp') return checkTcp(at, signal);
+  if (check.by === 'tcp') return checkTcp(check, at, signal);
   return checkHttp(check, at, signal);
 }
 
@@ -135,6 +137,7 @@ async function checkHttp(check: HttpCheck, at: Endpoint, signal: AbortSignal): P
 
   const direct = await send(check, at, {}, signal);
   if ('problem' in direct) return direct;
+  check.onReaction?.();
   if (!isRedirectToHttps(direct)) return isWanted(direct) ? PASSED : rejected(direct);
   const forwarded = await send(check, at, FORWARDED_HTTPS, signal);
   if ('problem' in forwarded) return forwarded;
@@ -217,7 +220,11 @@ function hostFor({ host }: HttpCheck, port: number): string {
   return host ?? `${LOCALHOST}:${port}`;
 }
 
-function checkTcp({ host, port }: Endpoint, signal: AbortSignal): Promise<CheckResult> {
+function checkTcp(
+  { onReaction }: AppCheck,
+  { host, port }: Endpoint,
+  signal: AbortSignal,
+): Promise<CheckResult> {
   return new Promise((resolve) => {
     const socket = connect({ host, port });
     const timer = startTimeout(socket);
@@ -232,7 +239,11 @@ function checkTcp({ host, port }: Endpoint, signal: AbortSignal): Promise<CheckR
     socket.on('error', (error) => resolve(failed(`a connection to port ${port}`, error)));
     socket.on('connect', () => {
       resolve({ passed: true });
-      socket.destroy();
+      if (!onReaction) return void socket.destroy();
+      socket.end().once('readable', () => {
+        onReaction();
+        socket.destroy();
+      });
     });
   });
 }

@@ -13,6 +13,8 @@ export interface Readiness {
 
 /** The check interval for a ready app. If its s6 service exits, it is checked immediately. */
 const WHILE_READY_MS = 2_000;
+/** With this interval, a blocked app is reported within 2.5 s. */
+const WHILE_WATCHED_MS = 1_000;
 /** The interval on a busy machine, which may run many nodes. */
 const WHILE_READY_AND_BUSY_MS = 10_000;
 /** A short pause, as the second failure in a row takes the app out of rotation. */
@@ -47,13 +49,20 @@ export function afterCheck(before: Readiness, result: CheckResult, now: number):
   return { ready, since, failures, lastProblem: result.problem };
 }
 
+interface Circumstances {
+  readonly now: number;
+  readonly isMachineBusy: boolean;
+  readonly isWatched?: boolean | undefined;
+}
+
 /** How long to wait before the next check, in ms. */
 export function nextCheckMs(
   { ready, since, failures }: Readiness,
-  { now, isMachineBusy }: { readonly now: number; readonly isMachineBusy: boolean },
+  { now, isMachineBusy, isWatched }: Circumstances,
 ): number {
   if (ready && failures > 0) return AFTER_FAILURE_MS;
-  if (ready) return isMachineBusy ? WHILE_READY_AND_BUSY_MS : WHILE_READY_MS;
+  if (ready && isMachineBusy) return WHILE_READY_AND_BUSY_MS;
+  if (ready) return isWatched ? WHILE_WATCHED_MS : WHILE_READY_MS;
   const share = Math.round((now - since) * SHARE_OF_TIME_WAITED);
   return Math.min(MAX_STARTING_MS, Math.max(MIN_STARTING_MS, share));
 }

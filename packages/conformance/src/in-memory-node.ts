@@ -78,6 +78,7 @@ export class InMemoryNode {
       announce: async (announcement: BackendAnnouncement) => void this.announced.push(announcement),
       statusChanged: nothing,
       healthy: nothing,
+      heartbeats: { hasSubscribers: false, report: nothing },
       // The real classes have more members, which no role needs.
     } satisfies Record<Exclude<keyof Context<never>, 'before'>, unknown> as unknown as Context<never>;
   }

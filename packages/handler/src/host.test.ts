@@ -98,7 +98,7 @@ async function hosted(hooks: RunningRole, options: Options = {}) {
   };
   const host = new Host(role, {
     identity: { name: 's1', boot: 'b1' },
-    identityServer: { port: 7846, details: '' },
+    identityServer: { port: 7846, details: '', heartbeats: { hasSubscribers: false, report() {} } },
     agentPorts: [7946, 7373],
     log: pino({}, { write: (line: string) => logged.push(JSON.parse(line)) }),
     cluster: cluster as unknown as Cluster,

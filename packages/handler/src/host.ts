@@ -7,6 +7,7 @@ import {
   detailsOf,
   diffViews,
   type IdentityServer,
+  type OwnHeartbeats,
   roomOf,
   type Tags,
   type View,
@@ -32,7 +33,7 @@ const LEAVE_MS = 2000;
 
 export interface HostParts {
   readonly identity: NodeIdentity;
-  readonly identityServer: Pick<IdentityServer, 'port' | 'details'>;
+  readonly identityServer: Pick<IdentityServer, 'port' | 'details'> & { readonly heartbeats: OwnHeartbeats };
   readonly agentPorts: readonly number[];
   readonly log: Logger;
   readonly cluster: Cluster;
@@ -83,6 +84,7 @@ export class Host {
       room: roomOf(cluster),
       queries: cluster.queries,
       services,
+      heartbeats: this.#parts.identityServer.heartbeats,
       view: () => cluster.view(),
       announce: (announcement) => this.#announce(announcement),
       statusChanged: () => this.#writeStatus(),

@@ -4,6 +4,7 @@ import {
   type Change,
   type Cluster,
   isRole,
+  type OwnHeartbeats,
   type Queries,
   type View,
 } from '@rollcall/membership';
@@ -51,6 +52,8 @@ export interface Context<Config> extends FormerContext {
   readonly queries: Queries;
   /** Controls the s6 services of this container. */
   readonly services: Supervisor;
+  /** The heartbeats that balancers subscribe to; a test's own context may lack them. */
+  readonly heartbeats?: OwnHeartbeats;
   /** The members as of the last refresh; undefined before the first. */
   view(): View | undefined;
   /** Announces this backend to the cluster; resolves when the node's own agent has it. The last call wins. */

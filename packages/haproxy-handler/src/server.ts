@@ -15,7 +15,7 @@ export interface Server {
   /** An IP literal without brackets. */
   readonly address: string;
   readonly port: number;
-  /** 1-256 */
+  /** 1-256, or 0 while it only gets the requests of its sticky sessions. */
   readonly weight: number;
   readonly mode: Mode;
   /** The app's protocol. Default: HTTP/1, or raw TCP in a TCP backend. */

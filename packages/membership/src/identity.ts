@@ -37,7 +37,7 @@ export class IdentityServer {
   /** Returns the sealed answer to a query from this address; undefined if it gets none. */
   onQuery: ((query: DirectQuery, address: string) => Promise<Uint8Array | undefined>) | undefined;
   readonly #server: Server;
-  readonly #heartbeats = new HeartbeatSender();
+  readonly heartbeats = new HeartbeatSender();
 
   private constructor(identity: Identity) {
     this.#server = createServer((socket) => {
@@ -64,7 +64,7 @@ export class IdentityServer {
 
   async #respond(socket: Socket, line: string): Promise<void> {
     const address = (socket.remoteAddress ?? '').replace(/^::ffff:/, '');
-    if (line === HEARTBEAT_SUBSCRIPTION) this.#heartbeats.add(socket);
+    if (line === HEARTBEAT_SUBSCRIPTION) this.heartbeats.add(socket);
     if (line === DETAILS) {
       const details = await this.disclose(this.details, address);
       await new Promise((resolve) => socket.write(`${details}\n`, resolve));

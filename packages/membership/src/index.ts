@@ -13,7 +13,12 @@ export {
 export { type Endpoint, formatEndpoint, parseEndpoint } from './endpoint.ts';
 export { isMembershipError, MembershipError, type MembershipErrorCode } from './errors.ts';
 export { generateGossipKey, parseGossipKey } from './gossip-key.ts';
-export { HEARTBEAT_INTERVAL_MS, subscribeToHeartbeats } from './heartbeat.ts';
+export {
+  type Blockage,
+  HEARTBEAT_INTERVAL_MS,
+  type OwnHeartbeats,
+  subscribeToHeartbeats,
+} from './heartbeat.ts';
 export { hostOf, isPublicHost } from './host.ts';
 export { checkIdentity, type Identity, type IdentityCheck, IdentityServer } from './identity.ts';
 export type { Log } from './log.ts';

@@ -28,7 +28,7 @@ import { backendFor, keyOf, type RegisteredServer } from '../server.ts';
 import type { RefusedNode, Self } from '../servers/candidates.ts';
 import { type Drains, drainsInForce } from '../servers/drains.ts';
 import type { ReachabilityOfNodes } from '../servers/node-connections.ts';
-import { hungEntries, isUpBy, onlyReachable, unresponsive } from '../servers/reachability.ts';
+import { hungEntries, isUpBy, onlyReachable, unreadEntries, unresponsive } from '../servers/reachability.ts';
 import { registerServers } from '../servers/registered-servers.ts';
 import { type DesiredServer, planSteps, unexpectedSteps } from './plan.ts';
 import { changedSince, type Scope } from './scope.ts';
@@ -267,7 +267,11 @@ export class Reconciler {
     const inDeploy = new Set(serversInDeploy(registered));
     // This comes first, because a node that gossip has already reported as failed is no longer followed afterwards.
     const hung = unresponsive(previous, nodes);
-    nodes.follow(registered.filter((server) => server.mode === 'ready' || inDeploy.has(server)));
+    // A blocked app soon fails its health check, but its requests may still have to move.
+    const isBlocked = ({ name }: RegisteredServer) => nodes.of(name)?.state === 'blocked';
+    nodes.follow(
+      registered.filter((server) => server.mode === 'ready' || inDeploy.has(server) || isBlocked(server)),
+    );
     const had = { servers: previous, routeMap: routing.routeMap };
     return this.#stateOf(
       { registered, rejected, away: servicesAway(away, had, registered) },
@@ -286,7 +290,7 @@ export class Reconciler {
     const { nodes, self, unavailable, inMaintenance } = this.#options;
     const desired = onlyReachable(registered, nodes, current, this.#instances);
     const routing = routingOf({
-      hung: hungEntries(desired, hung, current),
+      hung: [...hungEntries(desired, hung, current), ...unreadEntries(desired, nodes)],
       servers: registered,
       away,
       isUp: isUpBy(nodes, current),

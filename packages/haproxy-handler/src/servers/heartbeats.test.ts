@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { Heartbeats } from './heartbeats.ts';
 
 const STEP_MS = 100;
+const BLOCKAGE = { check: 'http', unread: [40_000] } as const;
 
 /** Simulates time. The first letter of a node's name is its backend. */
 function simulation(isMachineBusy = false) {
@@ -15,11 +16,13 @@ function simulation(isMachineBusy = false) {
       now += ms;
     },
     /** @returns after how many ms each node began to hang */
-    run(ms: number, beating: readonly string[]) {
+    run(ms: number, beating: readonly string[], blocked: readonly string[] = []) {
       const hung: Record<string, number> = {};
       for (let elapsed = STEP_MS; elapsed <= ms; elapsed += STEP_MS) {
         now += STEP_MS;
-        if (now % 300 === 0) for (const name of beating) heartbeats.beat(name, name.charAt(0), now);
+        if (now % 300 === 0)
+          for (const name of beating)
+            heartbeats.beat(name, name.charAt(0), now, blocked.includes(name) ? BLOCKAGE : undefined);
         for (const name of heartbeats.check(now, () => isMachineBusy)) hung[name] = elapsed;
       }
       return hung;
@@ -98,4 +101,27 @@ test('a node that has never sent a heartbeat neither hangs nor vouches for the m
   heartbeats.responded('a2', 6_000);
   expect(run(9_000, [])).toEqual({});
   expect(heartbeats.isHung('a2')).toBe(false);
+});
+
+const ALL = ['a1', 'a2', 'a3', 'b1'];
+
+test('a blocked app counts from its first report until its last', () => {
+  const { run, heartbeats, now } = steady();
+  expect(run(900, ALL, ['a3'])).toEqual({ a3: 300 });
+  expect(heartbeats.blockageOf('a3')).toEqual(BLOCKAGE);
+  expect(heartbeats.beat('a3', 'a', now(), BLOCKAGE)).toBe(false);
+  expect(heartbeats.beat('a3', 'a', now())).toBe(true);
+  expect(heartbeats.blockageOf('a3')).toBeUndefined();
+});
+
+test('apps that block together all stay', () => {
+  expect(steady().run(9_000, ALL, ALL)).toEqual({});
+});
+
+test('an app that has a backlog but completes responses is only busy', () => {
+  const { run, heartbeats, now } = steady();
+  for (let second = 0; second < 10; second += 1) {
+    heartbeats.completed('a3', now());
+    expect(run(1_000, ALL, ['a3'])).toEqual({});
+  }
 });

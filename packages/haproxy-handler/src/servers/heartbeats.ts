@@ -1,4 +1,5 @@
-import { HEARTBEAT_INTERVAL_MS } from '@rollcall/membership';
+import { isDeepStrictEqual } from 'node:util';
+import { type Blockage, HEARTBEAT_INTERVAL_MS } from '@rollcall/membership';
 
 /** Three heartbeats are missing by then. A lost packet is resent twice within this time. */
 const TIMEOUT_MIN_MS = 1_100;
@@ -39,6 +40,11 @@ interface WatchedNode {
   /** The latest time at which its app is known to have been running. */
   respondedAt: number;
   isHung: boolean;
+  /** When its app last completed a response. */
+  completedAt: number;
+  /** What its latest heartbeat reported, and that report once it is believed. */
+  reported: Blockage | undefined;
+  blockage?: Blockage | undefined;
 }
 
 /**
@@ -47,6 +53,8 @@ interface WatchedNode {
  * Silence alone proves little, because an overloaded machine delays everything on it. A node hangs only if it is silent
  * while another node of its backend has been steady for a whole timeout. So nodes that stall together all stay, and the first
  * of them to recover does not displace the others.
+ *
+ * The same applies to a node that reports a blocked app. An app that still completes responses is only busy.
  */
 export class Heartbeats {
   /** Only nodes that have sent a heartbeat. */
@@ -65,23 +73,42 @@ export class Heartbeats {
     return this.#nodes.get(name)?.isHung ?? false;
   }
 
-  /** Records a heartbeat. @returns whether the node was hung until now */
-  beat(name: string, backend: string, now: number): boolean {
+  blockageOf(name: string): Blockage | undefined {
+    return this.#nodes.get(name)?.blockage;
+  }
+
+  /** Records a heartbeat. @returns whether it changes `isHung` or `blockageOf` */
+  beat(name: string, backend: string, now: number, reported?: Blockage): boolean {
     const node = this.#nodes.get(name);
     if (!node) {
-      this.#nodes.set(name, { backend, heartbeats: new Rhythm(now), respondedAt: now, isHung: false });
+      this.#nodes.set(name, {
+        backend,
+        heartbeats: new Rhythm(now),
+        respondedAt: now,
+        completedAt: now,
+        reported,
+        isHung: false,
+      });
       return false;
     }
-    const wasHung = node.isHung;
+    const hasChanged =
+      node.isHung || (node.blockage !== undefined && !isDeepStrictEqual(node.blockage, reported));
     node.heartbeats.record(now);
     node.isHung = false;
-    return wasHung;
+    node.reported = reported;
+    node.blockage &&= reported;
+    return hasChanged;
   }
 
   /** Records that a node's app responded to a request that began at this time. Such a node stays even if its handler stalls. */
   responded(name: string, requestedAt: number): void {
     const node = this.#nodes.get(name);
     if (node && requestedAt > node.respondedAt) node.respondedAt = requestedAt;
+  }
+
+  completed(name: string, now: number): void {
+    const node = this.#nodes.get(name);
+    if (node) node.completedAt = now;
   }
 
   forget(name: string): void {
@@ -93,7 +120,7 @@ export class Heartbeats {
    * Must be called more often than heartbeats arrive, unless `isEmpty`.
    *
    * @param isMachineBusy is only called when a node is late
-   * @returns the nodes that have begun to hang since the last call
+   * @returns the nodes that have begun to hang or to count as blocked since the last call
    */
   check(now: number, isMachineBusy: () => boolean): string[] {
     this.#checks ??= new Rhythm(now);
@@ -101,7 +128,8 @@ export class Heartbeats {
     const silence = ({ heartbeats, respondedAt }: WatchedNode) =>
       now - Math.max(heartbeats.lastAt, respondedAt);
     const late = [...this.#nodes].filter(([, node]) => !node.isHung && silence(node) > TIMEOUT_MIN_MS);
-    if (late.length === 0) return [];
+    const reporting = [...this.#nodes].filter(([, node]) => node.reported && !node.blockage);
+    if (late.length === 0 && reporting.length === 0) return [];
 
     const least = isMachineBusy() ? TIMEOUT_MAX_MS : TIMEOUT_MIN_MS;
     const ownGap = this.#checks.longestGap(now);
@@ -110,10 +138,16 @@ export class Heartbeats {
       return Math.min(TIMEOUT_MAX_MS, Math.max(least, TIMEOUT_PER_GAP * gap));
     };
     const isSteady = (node: WatchedNode) =>
-      now - node.heartbeats.lastAt <= LATE_MS && now - node.heartbeats.steadySince >= timeout(node);
+      !node.reported &&
+      now - node.heartbeats.lastAt <= LATE_MS &&
+      now - node.heartbeats.steadySince >= timeout(node);
     const steadyBackends = new Set([...this.#nodes.values()].filter(isSteady).map(({ backend }) => backend));
     const hung = late.filter(([, node]) => silence(node) > timeout(node) && steadyBackends.has(node.backend));
     for (const [, node] of hung) node.isHung = true;
-    return hung.map(([name]) => name);
+    const blocked = reporting.filter(
+      ([, node]) => now - node.completedAt > timeout(node) && steadyBackends.has(node.backend),
+    );
+    for (const [, node] of blocked) node.blockage = node.reported;
+    return [...hung, ...blocked].map(([name]) => name);
   }
 }

@@ -1,7 +1,13 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
-import { checkIdentity, endAfter, type Identity, subscribeToHeartbeats } from '@rollcall/membership';
+import {
+  type Blockage,
+  checkIdentity,
+  endAfter,
+  type Identity,
+  subscribeToHeartbeats,
+} from '@rollcall/membership';
 import { endpoint } from '../server.ts';
 
 /** The addresses of a node and its app. */
@@ -16,6 +22,7 @@ export interface NodeAddress extends Identity {
 /** Whether this balancer can reach a node. `why` is worded to follow the node's name. */
 export type Reachability =
   | { readonly state: 'unknown' | 'reachable' }
+  | { readonly state: 'blocked'; readonly why: string; readonly blockage: Blockage }
   | {
       readonly state: 'unreachable' | 'hung';
       readonly why: string;
@@ -39,7 +46,7 @@ const UNPROVEN_AFTER_MS = 3_000;
 export interface NodeConnectionOptions {
   readonly onChange: (reachability: Reachability) => void;
   /** Called for each heartbeat, once `subscribe` was called. */
-  readonly onHeartbeat: () => void;
+  readonly onHeartbeat: (blockage?: Blockage) => void;
   /** Called when an attempt to connect has finished, after which earlier heartbeats say nothing about the node. */
   readonly onAttempt: () => void;
   /** Called when a node is accepted without proof of its identity. */

@@ -64,7 +64,12 @@ export class NodeConnections implements ReachabilityOfNodes {
 
   of(node: string): Reachability | undefined {
     const found = this.#connections.get(node)?.reachability;
-    return found?.state === 'reachable' && this.#heartbeats.isHung(node) ? HUNG : found;
+    if (found?.state !== 'reachable') return found;
+    if (this.#heartbeats.isHung(node)) return HUNG;
+    const blockage = this.#heartbeats.blockageOf(node);
+    return blockage
+      ? { state: 'blocked', why: 'has an app that has stopped reading requests', blockage }
+      : found;
   }
 
   /** The nodes whose heartbeats are watched, sorted. */
@@ -74,7 +79,10 @@ export class NodeConnections implements ReachabilityOfNodes {
 
   /** Counts a response as a sign of life. An error status may come from HAProxy, such as 400 when the client gives up. */
   requestEnded({ node, status, ms }: EndedRequest): void {
-    if (status >= 100 && status < 400) this.#heartbeats.responded(node, performance.now() - ms);
+    if (status < 100 || status >= 400) return;
+    const now = performance.now();
+    this.#heartbeats.responded(node, now - ms);
+    this.#heartbeats.completed(node, now);
   }
 
   close(): void {
@@ -103,12 +111,12 @@ export class NodeConnections implements ReachabilityOfNodes {
     const { name, backend, address, identityPort } = node;
     return new NodeConnection(node, {
       onChange: (reachability) => onChange(name, reachability),
-      onHeartbeat: () => {
-        if (this.#heartbeats.beat(name, backend, performance.now())) this.#report(name);
+      onHeartbeat: (blockage) => {
+        if (this.#heartbeats.beat(name, backend, performance.now(), blockage)) this.#report(name);
         this.#checkSoon();
       },
       onAttempt: () => {
-        const wasHung = this.of(name) === HUNG;
+        const wasHung = ['hung', 'blocked'].includes(this.of(name)?.state ?? '');
         this.#heartbeats.forget(name);
         if (wasHung) this.#report(name);
       },

@@ -20,7 +20,7 @@ export function isUpBy(nodes: ReachabilityOfNodes, current: HaproxyState | undef
 
 /**
  * The desired servers: only nodes that this balancer reaches get requests. A server that is already in rotation stays
- * there until its first check, and a hung one stays if its backend has no other.
+ * there until its first check, and a hung or blocked one stays if its backend has no other.
  *
  * @param instances the instance of each node that HAProxy's server belongs to
  */
@@ -42,7 +42,11 @@ export function onlyReachable(
   return servers.map((server) => {
     if (server.mode !== 'ready') return server;
     const found = nodes.of(server.name);
-    if (found?.state === 'reachable' || (found?.state === 'hung' && !hasOther(server))) return server;
+    if (found?.state === 'reachable') return server;
+    if ((found?.state === 'hung' || found?.state === 'blocked') && !hasOther(server)) return server;
+    // Without an HTTP check, the app has not promised to respond in time. With this weight, it keeps its sticky sessions.
+    if (found?.state === 'blocked' && found.blockage.check === 'tcp')
+      return { ...server, weight: 0, cause: found.why };
     if (found && 'why' in found) return { ...server, mode: 'maint', cause: found.why };
     const known = current?.servers.get(keyOf(server));
     const isServing = known?.mode === 'ready' && endpoint(known) === endpoint(server);
@@ -83,4 +87,14 @@ export function hungEntries(
     .map((key) => key.slice(HUNG.length))
     .filter((key) => current?.servers.has(key) && !desired.some((server) => keyOf(server) === key));
   return [...hung.map(keyOf), ...removed].map((key) => [`${HUNG}${key}`, 'on']);
+}
+
+/** The route map's entries for the connections whose requests a blocked app has not read, if another node can take them. */
+export function unreadEntries(desired: readonly Server[], nodes: ReachabilityOfNodes): [string, string][] {
+  return desired.flatMap((server) => {
+    const found = server.mode === 'maint' ? nodes.of(server.name) : undefined;
+    if (found?.state !== 'blocked') return [];
+    if (!desired.some(({ backend, mode }) => backend === server.backend && mode === 'ready')) return [];
+    return found.blockage.unread.map((port): [string, string] => [`UNREAD:${keyOf(server)}:${port}`, 'on']);
+  });
 }

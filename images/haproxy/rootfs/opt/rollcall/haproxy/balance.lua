@@ -8,7 +8,8 @@ local BUCKETS = 16384
 -- least-connections compares this many servers per request, in rotation.
 local SAMPLE_SIZE = 16
 
-function balance.is_up(server) return server:get_stats().status:match('^UP') ~= nil end
+-- The server of a blocked app may be up, with weight 0.
+function balance.is_up(server) return server:get_weight() > 0 and server:get_stats().status:match('^UP') ~= nil end
 
 -- Returns the server, or nil if it is down or has been deleted since it was listed.
 local function if_up(servers, name)
