@@ -26,6 +26,8 @@ services:
     x-rollcall:
       route: ${DOMAIN:-localhost}
       check: /up
+      # Without it, one slow upload or download occupies gunicorn's only worker.
+      set: { buffering: "on" }
       before-deploy: python3 -m django migrate
 
   worker:

@@ -11,7 +11,7 @@ FROM rollcall/base
 USER 0:0
 COPY --from=haproxy /brought/ /
 COPY --from=nginx /brought/ /
-RUN haproxy -v; nginx -v; install -d -m 1777 /usr/local/etc/haproxy /var/lib/rollcall; install -d -m 777 /var/lib/rollcall-ports
+RUN haproxy -v; nginx -v; install -d -m 1777 /usr/local/etc/haproxy /var/lib/rollcall /var/cache/rollcall; install -d -m 777 /var/lib/rollcall-ports
 COPY rootfs/ /
 COPY role/ /opt/rollcall/role/
 # Compile as root, which owns the code, then switch back to the base image's user.

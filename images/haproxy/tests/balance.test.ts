@@ -76,7 +76,9 @@ it('least-connections avoids the servers that are busy', async () => {
   const held: KeptConnection[] = [];
   while (held.length < 12) {
     const client = await KeptConnection.open(ha.url);
-    client.write('POST / HTTP/1.1\r\nHost: ha\r\nBalance: least-connections\r\nContent-Length: 2\r\n\r\n1');
+    client.write(
+      'POST / HTTP/1.1\r\nHost: ha\r\nBalance: least-connections\r\nTransfer-Encoding: chunked\r\n\r\n1\r\n1\r\n',
+    );
     held.push(client);
     await until('one more busy server', async () => (await busy()).length === held.length);
   }

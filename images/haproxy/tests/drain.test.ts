@@ -80,7 +80,7 @@ describe('when a node asks to be drained', () => {
     await websocket.upgrade(toS1.headers.cookie);
     const upload = await KeptConnection.open(ha.url);
     upload.write(
-      `POST /hold HTTP/1.1\r\nHost: ha\r\nCookie: ${toS1.headers.cookie}\r\nContent-Length: 8\r\n\r\n1234`,
+      `POST /hold HTTP/1.1\r\nHost: ha\r\nCookie: ${toS1.headers.cookie}\r\nTransfer-Encoding: chunked\r\n\r\n8\r\n1234`,
     );
     await s1.untilBegun(2);
 
@@ -88,7 +88,7 @@ describe('when a node asks to be drained', () => {
     expect(drained).toEqual({ applied: true, inFlight: 3 });
 
     const idle = s1.idle();
-    upload.write('5678');
+    upload.write('5678\r\n0\r\n\r\n');
     await s1.untilHeld(2);
     websocket.write('still there');
     expect(await websocket.read(/still there/)).toContain('still there');

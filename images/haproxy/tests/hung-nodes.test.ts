@@ -37,8 +37,8 @@ async function holdAtS2(outgoing: Outgoing) {
   }
 }
 
-it('a PUT whose body is too late for a retry is still forwarded', async () => {
-  const put = request(`${ha.url}/hold`, { method: 'PUT', headers: { 'content-length': 4 } });
+it('a PUT of unknown length is forwarded as a stream', async () => {
+  const put = request(`${ha.url}/hold`, { method: 'PUT' });
   const responding = once(put, 'response');
   put.write('la');
   const node = await until('the start of the request at a node', async () => {

@@ -60,12 +60,12 @@ it('a request waits if the only node leaves between its two hops', async () => {
     accept: ({ services }) => services.some(({ settings }) => settings?.includes('compression=on')),
   });
   const client = await KeptConnection.open(ha.url);
-  client.write('POST /echo HTTP/1.1\r\nHost: ha\r\nContent-Length: 2\r\n\r\n1');
+  client.write('POST /echo HTTP/1.1\r\nHost: ha\r\nTransfer-Encoding: chunked\r\n\r\n1\r\n1\r\n');
   await until('the request at the second hop', async () =>
     (await ha.runtime('show sess')).includes('fe=second-hop'),
   );
   await nodeNamed('s2')?.container.stop();
-  client.write('2');
+  client.write('0\r\n\r\n');
   await start('s3', { ROLLCALL_SET: 'compression=on' });
   expect(await client.read(/\r\n\r\n/)).toMatch(/^HTTP\/1\.1 200 /);
   client.end();

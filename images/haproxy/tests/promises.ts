@@ -1,8 +1,9 @@
 import type { Promises } from '../../base/tests/promised.ts';
 
 export default {
-  atMostMb: 220,
+  atMostMb: 225,
   services: ['haproxy'],
+  onDemand: ['nginx'],
   // HAProxy's master logs its exit as a warning. It logs an alert if the worker needed SIGTERM, which happens
   // with idle clients or right after startup.
   expectedWarnings:

@@ -9,6 +9,7 @@ import {
   type View,
   withoutInstance,
 } from '@rollcall/membership';
+import type { Buffering } from './buffering/buffering.ts';
 import type { ConfigurationUpdater } from './configuration/updater.ts';
 import { BalancerError } from './errors.ts';
 import { areSameForFiles, BalancerFiles } from './files.ts';
@@ -70,6 +71,7 @@ export interface BalancerOptions {
   readonly portHolders?: PortHolderDirectory | undefined;
   /** Undefined if the balancer serves no calls by name. */
   readonly names?: NameHolderDirectory | undefined;
+  readonly buffering?: Buffering;
   readonly awayServicesPath: string;
   /** The directory in which `forget-service` creates its request files. */
   readonly removedServicesPath: string;
@@ -155,12 +157,14 @@ export class Balancer implements RunningRole {
     configuration.file.mayReload = false;
     clearTimeout(this.#nextPoll);
     const { services, log } = context;
+    await this.#options.buffering?.drain(budget);
     await stopHaproxy({ services, log, haproxy, lock, idleClientsMs }, budget);
   }
 
   async undrain(): Promise<void> {
     await this.#options.context.services.up('haproxy');
     this.#options.configuration.file.mayReload = true;
+    this.#options.buffering?.undrain();
     void this.reconcile();
   }
 
@@ -172,7 +176,12 @@ export class Balancer implements RunningRole {
     const redirectProblem = this.#options.redirectLoops?.problem;
     return {
       servers: serverStatuses(state),
-      services: serviceStatuses(state, maintenance.services, configuration.appliesSettings),
+      services: serviceStatuses(
+        state,
+        maintenance.services,
+        configuration.appliesSettings,
+        this.#options.buffering?.problem,
+      ),
       refused: state.rejected,
       refusedClaims: state.routing.rejected.map(({ nodes: _, ...rejection }) => rejection),
       heartbeats: this.#connections.watched,
@@ -242,6 +251,7 @@ export class Balancer implements RunningRole {
     const state = await this.#reconciler.reconcile();
     if (!state.problem) await Promise.all(done.map((path) => rm(path, { force: true })));
     history.recordState(state);
+    this.#options.buffering?.follow(state.routing);
     https?.routesChanged([...state.routing.granted.values()].flat());
     this.#writeSoon(state, knowsMembers);
     if (gate && !gate.isOpen && state.current) await this.#openWhenPrepared(gate, state, knowsMembers);
@@ -294,7 +304,8 @@ export class Balancer implements RunningRole {
     const isOut = this.#reconciler.state.registered.some(
       ({ name, mode }) => name === node && mode === 'maint',
     );
-    if ('why' in found && !isOut)
+    const cause = this.#reconciler.state.desired.find(({ name }) => name === node)?.cause;
+    if ('why' in found && !isOut && found.why !== cause)
       this.#options.history.record({ node, what: 'unreachable', cause: found.why });
     void this.#reconcileNow();
   }

@@ -1,6 +1,8 @@
 import { mkdir } from 'node:fs/promises';
 import { type Context, defineHandler, steadyNow } from '@rollcall/handler';
 import { Balancer } from './balancer.ts';
+import { Buffering } from './buffering/buffering.ts';
+import { bufferSizes } from './configuration/buffers.ts';
 import { addArguments } from './configuration/render.ts';
 import { configurationSettings } from './configuration/settings.ts';
 import { LastKnownGoodTemplate, readTemplate } from './configuration/templates.ts';
@@ -190,6 +192,13 @@ async function start(context: Context<BalancerConfig>): Promise<Balancer> {
     gate,
     portHolders,
     names,
+    buffering: new Buffering({
+      services: context.services,
+      log,
+      haproxy,
+      hasRules: () => configuration.canBuffer,
+      headerBytes: bufferSizes(config.maxHeaderKb).bufferBytes,
+    }),
     awayServicesPath: paths.AWAY_SERVICES_FILE,
     removedServicesPath: paths.REMOVED_SERVICES,
     startProblem: startProblem?.message,

@@ -17,6 +17,15 @@ export const HANDLER_SOCKET = `${RUN}/balancer.sock`;
 export const REQUESTS_SOCKET = `${RUN}/requests.sock`;
 /** Where the handler verifies passwords for basic-auth.lua. */
 export const PASSWORDS_SOCKET = `${RUN}/passwords.sock`;
+/** For the setting `buffering`, HAProxy sends requests to the first socket, and nginx returns them to the second. */
+export const NGINX_SOCKET = `${RUN}/nginx.sock`;
+export const BUFFERED_SOCKET = `${RUN}/buffered.sock`;
+export const NGINX_CONFIGURATION = `${RUN}/nginx.conf`;
+export const NGINX_PID_FILE = `${RUN}/nginx.pid`;
+/** Where nginx keeps the bodies that do not fit into memory. */
+export const BUFFER_DIRECTORY = '/var/cache/rollcall';
+/** Exists while nginx may hold requests, for which HAProxy must keep listening. */
+export const BUFFERING_MARK = `${RUN}/buffering`;
 /** HAProxy's crt-list, and the directory with one file per certificate. */
 export const CERTIFICATE_LIST = `${RUN}/certificates.txt`;
 export const CERTIFICATES = `${RUN}/certificates`;

@@ -100,7 +100,8 @@ export function serverStatuses({ registered, desired, current }: BalancerState):
       port,
       state: known?.mode === 'ready' ? mode : 'maint',
       up: known?.up ?? false,
-      ...(mode === 'ready' && wanted?.mode === 'maint' && { problem: wanted.cause }),
+      ...(mode === 'ready' &&
+        (wanted?.mode === 'maint' || wanted?.weight === 0) && { problem: wanted.cause }),
       ...(superseded.has(server) && !(known?.up && wanted?.mode === 'ready') && { isAddressReused: true }),
       inFlight: known?.inFlight ?? 0,
       suspect: failedSince !== undefined,
@@ -130,16 +131,25 @@ function missingAuthService({ values }: ParsedSettings, backends: ReadonlySet<st
   return [{ setting: 'forward-auth', reason }];
 }
 
+function unbuffered({ values }: ParsedSettings, reason: string | undefined): RejectedSetting[] {
+  return reason !== undefined && values.get('buffering')?.[0] === 'on'
+    ? [{ setting: 'buffering', reason }]
+    : [];
+}
+
 export function serviceStatuses(
   { routing, away, registered }: BalancerState,
   inMaintenance: ReadonlySet<string>,
   appliesSettings: boolean,
+  bufferingProblem?: string,
 ): ServiceStatus[] {
   const awayNames = new Set(away.map(({ service }) => service));
   const backends = new Set(registered.map(({ backend }) => backend));
   return [...routing.granted].map(([service, routes]) => {
     const settings = routing.settings.get(service) ?? parseSettings('');
-    const problems = appliesSettings ? missingAuthService(settings, backends) : withoutEffect(settings);
+    const problems = appliesSettings
+      ? [...missingAuthService(settings, backends), ...unbuffered(settings, bufferingProblem)]
+      : withoutEffect(settings);
     const rejected = [...problems, ...settings.rejected];
     return {
       service,

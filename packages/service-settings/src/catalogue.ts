@@ -213,6 +213,13 @@ const definitions = [
     description: 'Compresses text responses with gzip. Default: `off`.',
     ...oneOf('on', 'off'),
   },
+  {
+    name: 'buffering',
+    examples: ['on'],
+    description:
+      'Buffers large requests and responses on disk, so that [slow clients](../guides/slow-clients.md) do not occupy the app. Default: `off`.',
+    ...oneOf('on', 'off'),
+  },
 ] as const satisfies readonly SettingDefinition[];
 
 export type SettingName = (typeof definitions)[number]['name'];

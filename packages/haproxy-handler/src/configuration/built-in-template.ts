@@ -4,6 +4,8 @@ import abortOnClose from './partials/abort-on-close.hbs';
 import accessLog from './partials/access-log.hbs';
 import acmeChallenge from './partials/acme-challenge.hbs';
 import backendChoice from './partials/backend-choice.hbs';
+import bufferReturn from './partials/buffer-return.hbs';
+import bufferServer from './partials/buffer-server.hbs';
 import clientCertificates from './partials/client-certificates.hbs';
 import compression from './partials/compression.hbs';
 import defaults from './partials/defaults.hbs';
@@ -26,6 +28,7 @@ import secondHopAcl from './partials/second-hop-acl.hbs';
 import secondHopDefaults from './partials/second-hop-defaults.hbs';
 import serviceNames from './partials/service-names.hbs';
 import settings from './partials/settings.hbs';
+import smallBodies from './partials/small-bodies.hbs';
 import stats from './partials/stats.hbs';
 import tcpBackend from './partials/tcp-backend.hbs';
 import tcpDefaults from './partials/tcp-defaults.hbs';
@@ -39,6 +42,8 @@ const PARTIALS: Readonly<Record<string, string>> = {
   'access-log': accessLog,
   'acme-challenge': acmeChallenge,
   'backend-choice': backendChoice,
+  'buffer-return': bufferReturn,
+  'buffer-server': bufferServer,
   'client-certificates': clientCertificates,
   compression,
   defaults,
@@ -61,6 +66,7 @@ const PARTIALS: Readonly<Record<string, string>> = {
   'second-hop-defaults': secondHopDefaults,
   'service-names': serviceNames,
   settings,
+  'small-bodies': smallBodies,
   stats,
   'tcp-backend': tcpBackend,
   'tcp-defaults': tcpDefaults,

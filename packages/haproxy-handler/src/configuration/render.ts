@@ -15,10 +15,12 @@ import type { NameHolders } from '../held-ports/name-holders.ts';
 import type { PortHolders } from '../held-ports/port-holders.ts';
 import { requireClientCertificateRules } from '../https/client-ca.ts';
 import {
+  BUFFERED_SOCKET,
   CERTIFICATE_LIST,
   HANDLER_SOCKET,
   HTTPS_HOSTS_FILE,
   LUA_FILE,
+  NGINX_SOCKET,
   REQUESTS_SOCKET,
   ROUTES_FILE,
   SERVER_STATE_FILE,
@@ -142,6 +144,8 @@ interface TemplateValues
   readonly nativeRemovedHeaders: readonly { readonly name: string }[];
   readonly handlerSocket: string;
   readonly requestsSocket: string;
+  readonly nginxSocket: string;
+  readonly bufferedSocket: string;
   readonly routesFile: string;
   readonly luaFile: string;
   readonly https: boolean;
@@ -316,6 +320,8 @@ function templateValues(
     nativeRemovedHeaders: NATIVE_REMOVED_HEADERS.map((name) => ({ name })),
     handlerSocket: HANDLER_SOCKET,
     requestsSocket: REQUESTS_SOCKET,
+    nginxSocket: NGINX_SOCKET,
+    bufferedSocket: BUFFERED_SOCKET,
     certificateList: CERTIFICATE_LIST,
     httpsHostsFile: HTTPS_HOSTS_FILE,
     httpsPort: HTTPS_PORT,

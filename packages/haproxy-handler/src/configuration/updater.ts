@@ -1,6 +1,7 @@
 import { BalancerError, isBalancerError } from '../errors.ts';
 import { WEB_ALONE } from '../haproxy/backends-and-ports.ts';
 import type { HaproxyState } from '../haproxy/state.ts';
+import { NGINX_SOCKET } from '../paths.ts';
 import { ConfigurationFile, type ConfigurationFileOptions } from './configuration-file.ts';
 import type { Configuration } from './render.ts';
 import { ServiceBackends, type ServiceBackendsOptions, type ServiceContent } from './service-backends.ts';
@@ -49,6 +50,7 @@ export class ConfigurationUpdater {
   readonly #rejected = new Map<string, { readonly made: string; readonly why: BalancerError }>();
   #problem: Error | undefined;
   #appliesSettings = true;
+  #canBuffer = true;
   #acceptsHeldPorts = false;
   #acceptsGateway = false;
   #trial: Trial | undefined;
@@ -69,6 +71,11 @@ export class ConfigurationUpdater {
   /** Whether the template in use has the rules that apply service settings. A custom template may lack them. */
   get appliesSettings(): boolean {
     return this.#appliesSettings;
+  }
+
+  /** Whether the template in use can send requests through nginx. */
+  get canBuffer(): boolean {
+    return this.#canBuffer;
   }
 
   /** Whether HAProxy runs a configuration that has the sockets of the port holders. */
@@ -232,6 +239,7 @@ export class ConfigurationUpdater {
     this.#acceptsHeldPorts = heldPorts.length > 0;
     this.#acceptsGateway = hasGateway;
     this.#appliesSettings = SETTINGS_RULE.test(text);
+    this.#canBuffer = text.includes(NGINX_SOCKET);
     await lastKnownGood.save(template);
   }
 

@@ -105,10 +105,15 @@ export class Haproxy implements LoadBalancer {
   }
 
   async countStreams(): Promise<number> {
+    return countStreams(await this.sessions());
+  }
+
+  /** The output of `show sess` from all workers. */
+  async sessions(): Promise<string> {
     const { worker, oldWorkers } = await this.#processes();
     const processes = [...(worker === undefined ? [] : [worker]), ...oldWorkers];
     const streams = await Promise.all(processes.map((pid) => this.#askOld(pid, 'show sess')));
-    return streams.reduce((sum, text) => sum + countStreams(text), 0);
+    return streams.join('\n');
   }
 
   async apply(step: Step): Promise<void> {

@@ -1,4 +1,5 @@
 import * as v from 'valibot';
+import { NGINX_SERVER } from '../buffering/streams.ts';
 
 /*
  * HAProxy writes one line per request, in one of the two log formats of log-defaults.hbs: JSON if the access log is on, and
@@ -66,10 +67,10 @@ function parseShort(line: string): EndedRequest | undefined {
   };
 }
 
-/** HAProxy writes `<NOSRV>` for no server, and `loop:NODE` for the second hop. */
+/** HAProxy writes `<NOSRV>` for no server, and `loop:NODE` or `nginx:loop:NODE` for the second hop. */
 function nodeOf(server: string): string {
-  if (server.startsWith('<') || server === 'loop') return '';
-  return server.startsWith('loop:') ? server.slice('loop:'.length) : server;
+  if (server.startsWith('<') || server === 'loop' || server === NGINX_SERVER) return '';
+  return server.slice(server.lastIndexOf(':') + 1);
 }
 
 function parseJson(line: string): EndedRequest | undefined {

@@ -4,7 +4,9 @@
 -- error anywhere in the Lua code lets nobody past a guard.
 local basic_auth = require('basic-auth')
 local body_limit = require('body-limit')
+local buffering = require('buffering')
 local clients = require('clients')
+local delays = require('delays')
 local etags = require('etags')
 local forward_auth = require('forward-auth')
 local guarded_paths = require('guarded-paths')
@@ -65,6 +67,7 @@ function requests.read_settings(txn)
   if settings.compression == 'on' and txn.sf:stopping() == '0' then txn:set_var('txn.compress', true) end
   configure_backend(txn, settings)
   if settings['in-deploy'] then releases.prepare_retry(txn, settings) end
+  if settings.buffering == 'on' then buffering.prepare(txn) end
   if #settings['response-header'] > 0 then txn:set_var('txn.answer', true) end
   if not settings['rate-limit'] then return apply(txn, settings) end
   -- A rule counts the request under this key, and then calls apply_settings.
@@ -74,7 +77,11 @@ end
 function requests.apply_settings(txn) apply(txn, settings_for(txn)) end
 
 -- For a request that has taken the second hop, and has already passed the guards.
-function requests.read_backend_settings(txn) configure_backend(txn, settings_for(txn)) end
+function requests.read_backend_settings(txn)
+  local settings = settings_for(txn)
+  configure_backend(txn, settings)
+  if settings['in-deploy'] and txn.sf:fe_name() == 'second-hop' then delays.include_write(txn) end
+end
 
 -- For a call by name, to which no guard applies.
 function requests.read_internal_settings(txn)

@@ -54,12 +54,13 @@ function waiting.for_server(txn, backend)
   end
   if has_server() then return end
   -- Skips the optional second hop, where the request would wait again. The one for max-body is a guard, so it stays.
+  txn:unset_var('txn.buffer')
   txn:unset_var('txn.compress')
   txn:unset_var('txn.retry')
 end
 
--- Waits for the rest of a request's body. A slow client is then forwarded anyway, where HAProxy's wait-for-body would respond
--- with 408. HAProxy calls the action again as soon as data arrives.
+-- For templates that were copied from an earlier built-in one. Waits for the rest of a request's body, and then forwards a slow
+-- client anyway. HAProxy calls the action again as soon as data arrives.
 function waiting.for_body(txn)
   local now = core.now().sec
   local since = txn:get_var('req.waiting_since') or now
