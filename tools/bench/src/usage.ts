@@ -30,3 +30,18 @@ export async function usageDuring<Result>(
     memoryBytes: usage - (stats.inactive_file || stats['total_inactive_file'] || 0),
   };
 }
+
+/** The sum over several containers. */
+export async function totalUsageDuring<Result>(
+  stage: Stage,
+  [first, ...others]: readonly TestContainer[],
+  run: () => Promise<Result>,
+): Promise<Omit<Usage, 'cpuShare'> & { readonly result: Result }> {
+  if (!first) return { result: await run(), cpuMs: 0, memoryBytes: 0 };
+  const {
+    result: rest,
+    cpuMs,
+    memoryBytes,
+  } = await usageDuring(stage, first, () => totalUsageDuring(stage, others, run));
+  return { result: rest.result, cpuMs: cpuMs + rest.cpuMs, memoryBytes: memoryBytes + rest.memoryBytes };
+}

@@ -1,21 +1,29 @@
 /** Measures what a request costs in Rollcall and in each peer, in front of the same two nginx servers. */
 import { Cluster, type TestContainer, until } from '@rollcall/testkit';
 import type { Attempts } from '../attempts.ts';
-import { MIB, usageDuring } from '../usage.ts';
+import { MIB, totalUsageDuring } from '../usage.ts';
+import { startBehindGateway } from './gateway.ts';
 import { LoadGenerator, type LoadResult, type Workload } from './load.ts';
 import { nginx, nginxWith } from './nginx.ts';
 import { containerOf, type Installation, type Peer, startFixed } from './peer.ts';
 
 const HOST = 'rollcall.internal';
 const HOST_WITH_SETTINGS = 'settings.internal';
+const BALANCER_ENV = { ROLLCALL_HTTPS: 'on' };
 const SETTINGS = 'allow-from=0.0.0.0/0\nmax-body=10MB\nresponse-header=X-Frame-Options: DENY';
 const APP = nginxWith('sendfile on; server { listen 80; root /srv; }');
 const APP_FILES = { '/srv/small': 'x'.repeat(100), '/srv/large': Buffer.alloc(MIB) };
+
+const viaGateway = (host: string) => `gateway.${host}`;
+const routesOf = (host: string) => `${host},${viaGateway(host)}`;
+const rollcallHost = ({ hasSettings }: Workload) => (hasSettings ? HOST_WITH_SETTINGS : HOST);
 
 export interface CostOptions {
   readonly workloads: readonly Workload[];
   readonly rounds: number;
   readonly seconds: number;
+  /** Whether Rollcall is also measured behind a gateway. */
+  readonly withGateway?: boolean;
 }
 
 export interface Round extends Omit<LoadResult, 'requests'> {
@@ -34,24 +42,24 @@ export interface Cost {
 
 interface Proxy {
   readonly name: string;
-  readonly container: TestContainer;
+  readonly containers: readonly TestContainer[];
   hostFor(workload: Workload): string;
 }
 
 /** @param attempts records a peer that fails, which is then left out */
 export async function measureCosts(
   peers: ReadonlyMap<Peer, Installation>,
-  { workloads, rounds, seconds }: CostOptions,
+  { workloads, rounds, seconds, withGateway }: CostOptions,
   attempts: Attempts,
 ): Promise<Cost[]> {
   const cluster = await Cluster.open('bench-peers');
   try {
     const load = await LoadGenerator.start(cluster);
     const rollcall = await startRollcall(cluster);
-    const hosts = await startService(cluster, 'web', { ROLLCALL_ROUTE: HOST });
+    const hosts = await startService(cluster, 'web', { ROLLCALL_ROUTE: routesOf(HOST) });
     if (workloads.some(({ hasSettings }) => hasSettings)) {
       await startService(cluster, 'settings', {
-        ROLLCALL_ROUTE: HOST_WITH_SETTINGS,
+        ROLLCALL_ROUTE: routesOf(HOST_WITH_SETTINGS),
         ROLLCALL_SET: SETTINGS,
       });
     }
@@ -66,11 +74,12 @@ export async function measureCosts(
           { limitMs: 120_000 },
         );
       }
-      const { memoryBytes } = await usageDuring(cluster.stage, proxy.container, async () => {});
+      const { memoryBytes } = await totalUsageDuring(cluster.stage, proxy.containers, async () => {});
       const own = new Map(workloads.map(({ name }): [string, Round[]] => [name, []]));
       return { ...proxy, idleBytes: memoryBytes, rounds: own };
     };
     const proxies = [await whenReady(rollcall)];
+    if (withGateway) proxies.push(await whenReady(await startWithGateway(cluster)));
     const certificate = await load.createCertificate('*.bench.test');
     for (const [index, [peer, installation]] of [...peers].entries()) {
       const proxy = await attempts.measure(`the start of ${peer.name}`, async () => {
@@ -80,7 +89,7 @@ export async function measureCosts(
           certificate,
           aliases: [host],
         });
-        return await whenReady({ name: peer.name, container, hostFor: () => host });
+        return await whenReady({ name: peer.name, containers: [container], hostFor: () => host });
       });
       if (proxy) proxies.push(proxy);
     }
@@ -90,7 +99,7 @@ export async function measureCosts(
         for (const proxy of proxies) {
           const run = () => load.run(proxy.hostFor(workload), workload, seconds);
           const result = await attempts.measure(`${proxy.name}: ${workload.name}`, () =>
-            measureRound(cluster, proxy.container, run),
+            measureRound(cluster, proxy.containers, run),
           );
           if (result) proxy.rounds.get(workload.name)?.push(result);
         }
@@ -104,10 +113,10 @@ export async function measureCosts(
 
 async function measureRound(
   { stage }: Cluster,
-  container: TestContainer,
+  containers: readonly TestContainer[],
   run: () => Promise<LoadResult>,
 ): Promise<Round> {
-  const { result, cpuMs, memoryBytes } = await usageDuring(stage, container, run);
+  const { result, cpuMs, memoryBytes } = await totalUsageDuring(stage, containers, run);
   const { requests, ...rates } = result;
   return { ...rates, cpuUs: (1_000 * cpuMs) / requests, memoryBytes };
 }
@@ -131,8 +140,19 @@ async function startService(
 }
 
 async function startRollcall(cluster: Cluster): Promise<Proxy> {
-  const env = { ROLLCALL_HTTPS: 'on' };
-  const balancer = await cluster.balancer('ha', { aliases: [HOST, HOST_WITH_SETTINGS], env });
-  const hostFor = ({ hasSettings }: Workload) => (hasSettings ? HOST_WITH_SETTINGS : HOST);
-  return { name: 'Rollcall', container: balancer.container, hostFor };
+  const balancer = await cluster.balancer('ha', { aliases: [HOST, HOST_WITH_SETTINGS], env: BALANCER_ENV });
+  return { name: 'Rollcall', containers: [balancer.container], hostFor: rollcallHost };
+}
+
+async function startWithGateway(cluster: Cluster): Promise<Proxy> {
+  const containers = await startBehindGateway(
+    cluster,
+    [HOST, HOST_WITH_SETTINGS].map(viaGateway),
+    BALANCER_ENV,
+  );
+  return {
+    name: 'Rollcall with gateway',
+    containers,
+    hostFor: (workload) => viaGateway(rollcallHost(workload)),
+  };
 }

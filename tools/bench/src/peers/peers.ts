@@ -10,7 +10,7 @@ import { installPeers, otherProxies } from './install.ts';
 import { lossTable } from './losses.ts';
 
 const FULL = {
-  cost: { workloads: WORKLOADS, rounds: 3, seconds: 2 },
+  cost: { workloads: WORKLOADS, withGateway: true, rounds: 3, seconds: 2 },
   changes: { nodes: 2, rounds: 2, pauseSeconds: 10, rate: 200, settleMs: 2_000 },
   startSeconds: 1,
 };
