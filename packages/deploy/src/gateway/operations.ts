@@ -5,7 +5,7 @@ import { startPortHolder } from '../execute/start-holder.ts';
 import type { StepContext } from '../execute/step-context.ts';
 import { all } from '../model/async.ts';
 import { type DesiredContainer, portsOf } from '../model/container.ts';
-import { type FoundGateway, findGateways, gatewaysOf, gatewayVersion } from '../model/gateway.ts';
+import { type FoundGateway, findGateways, gatewaysOf, gatewayVersion, lendsPorts } from '../model/gateway.ts';
 import { LOCK_LABEL, lockName } from '../model/labels.ts';
 import { portHolders } from '../model/port-holders.ts';
 import type { DesiredApp } from '../plan/desired.ts';
@@ -115,24 +115,32 @@ export async function leaveGateways(
   gateways: readonly FoundGateway[],
   context: DeployContext,
 ): Promise<void> {
-  if (gateways.length === 0) return;
-  await exclusively(context, async (locked) => {
-    for (const found of findGateways(locked.all)) {
-      if (!gateways.some(({ site }) => site.owner === found.site.owner)) continue;
-      const gateway = await withTable(found, locked);
-      const table = withoutApp(gateway.table, locked.name);
-      if (needsGateway(table, gateway)) await applyTable(table, gateway, locked);
-      else await dissolve(gateway, locked);
-    }
-  });
+  if (gateways.length > 0) await exclusively(context, (locked) => leave(gateways, locked));
 }
 
-/** For an app that is removed. A gateway may have arrived since the plan was made. */
+async function leave(gateways: readonly FoundGateway[], locked: DeployContext): Promise<void> {
+  for (const found of findGateways(locked.all)) {
+    if (!gateways.some(({ site }) => site.owner === found.site.owner)) continue;
+    const gateway = await withTable(found, locked);
+    const table = withoutApp(gateway.table, locked.name);
+    if (needsGateway(table, gateway)) await applyTable(table, gateway, locked);
+    else await dissolve(gateway, locked);
+  }
+}
+
+/** For an app that is removed. A gateway may have arrived since the plan was made, or be about to. */
 export async function leaveAllGateways(
   planned: readonly FoundGateway[],
   context: DeployContext,
 ): Promise<void> {
-  await leaveGateways([...planned, ...gatewaysOf(await context.read())], context);
+  const cluster = await context.read();
+  if (planned.length + gatewaysOf(cluster).length === 0 && !hasCompany(cluster)) return;
+  await exclusively(context, async (locked) => {
+    await leave([...planned, ...gatewaysOf(locked)], locked);
+    // Otherwise an app that is waiting for the lock would build its gateway on holders that are about to go.
+    if (!lendsPorts(locked))
+      await all(portHolders(locked.name, locked.all), ({ id }) => locked.engine.remove(id));
+  });
 }
 
 /** Removes the parts of a gateway whose arrival has failed. */

@@ -8,12 +8,12 @@ import { disconnectApps, removeUnusedNetwork } from '../execute/networks.ts';
 import { removeAllCopies, removeNetwork, removeOneOffs, settleVolumes } from '../execute/teardown.ts';
 import { leaveAllGateways } from '../gateway/operations.ts';
 import type { FoundContainer } from '../model/container.ts';
-import { lendsPorts } from '../model/gateway.ts';
 import { leavingContainers } from '../model/labels.ts';
 import { abbreviate, counted } from '../model/message.ts';
 import { DEFINITION_LABEL } from '../model/network-settings.ts';
 import { ipv6NetworkName } from '../model/networks.ts';
 import { oneOffContainers } from '../model/one-off.ts';
+import { portHolders } from '../model/port-holders.ts';
 import { writtenMounts } from '../risks/data.ts';
 import { externalVolumes, type KeptVolume, unusedVolumes } from '../volumes/unused.ts';
 import { otherChange } from './changes.ts';
@@ -107,7 +107,8 @@ function networkRemoval(network: EngineNetwork, hasHolders: boolean, lends: bool
     ],
     operations: [
       call('remove network', async (context) => {
-        if (!(hasHolders && lendsPorts(await context.read()))) await remove(network, context);
+        const isNeeded = hasHolders && portHolders(context.name, (await context.read()).all).length > 0;
+        if (!isNeeded) await remove(network, context);
       }),
     ],
   };
