@@ -20,20 +20,25 @@ import {
   runSteps,
   type Spec,
   servingNodes,
+  sharedAddresses,
   suggest,
   untilReady,
 } from '@rollcall/deploy';
-import { portHolderOptions } from '../docker/balancer-ports.ts';
-import type { SwarmContext } from './context.ts';
+import type { ServiceContext, SwarmContext } from './context.ts';
 import type { SwarmState } from './engine/api.ts';
 import type { ServiceSpec } from './engine/objects.ts';
-import { withPlacement } from './engine/placement.ts';
-import { endpointPorts, holderTemplate } from './engine/task-template.ts';
 import { labelOf } from './engine/tasks.ts';
 import type { NodeImage } from './image-delivery.ts';
 import { linkProblem } from './links.ts';
 import { memberLabel } from './model.ts';
-import { BALANCERS, balancerService, findService, isUpToDate, serviceBase } from './services.ts';
+import {
+  BALANCERS,
+  balancerService,
+  findService,
+  isUpToDate,
+  portHolderService,
+  portService,
+} from './services.ts';
 import { serviceUpdate } from './update.ts';
 import { removeServices, untilConverged } from './wait.ts';
 
@@ -68,9 +73,9 @@ export async function applyBalancers(desired: NodeImage, context: SwarmContext):
  * A host that returns without the balancers' image would queue clients at its port holders. Outside the cluster, it
  * refuses their connections, so they try another host at once. The next deploy adds it again.
  */
-async function dismissHostsWithout(
+export async function dismissHostsWithout(
   image: string,
-  { name, engine, images, progress }: SwarmContext,
+  { name, engine, images, progress }: ServiceContext,
 ): Promise<void> {
   for (const host of await engine.api.hosts()) {
     if (!host.isMember || host.state !== 'down' || images.isAvailable(image, host)) continue;
@@ -161,14 +166,13 @@ async function openPorts(
   context: SwarmContext,
 ): Promise<void> {
   const { name, engine } = context;
-  const holders = await all(ports, async (port) => {
-    const service = `${BALANCERS}_${port.port}`;
-    const current = findService(before, name, service);
+  const shared = await sharedAddresses(await context.read());
+  const own = ports.filter((port) => !shared.includes(addressOf(port)));
+  const holders = await all(own, async (port) => {
+    const current = findService(before, name, portService(port));
     if (current) return current.Spec;
-    const options = portHolderOptions(name, port, (await engine.defaultsFor(balancer)).log);
-    const base = serviceBase(name, service, endpointPorts(options.HostConfig.PortBindings));
-    const template = holderTemplate(options, TaskTemplate.ContainerSpec.Image);
-    const spec = withPlacement({ ...base, TaskTemplate: template, Mode: { Global: {} } }, name, []);
+    const { log } = await engine.defaultsFor(balancer);
+    const spec = portHolderService(name, port, TaskTemplate.ContainerSpec.Image, log);
     await engine.api.createService(spec);
     return spec;
   });

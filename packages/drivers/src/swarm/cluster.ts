@@ -4,7 +4,7 @@ import { all, CLUSTER_LABEL, CliError, socketsVolume } from '@rollcall/deploy';
 import { certificatesVolume } from '../docker/create-options.ts';
 import type { SwarmContext } from './context.ts';
 import { SETTINGS_KEY } from './engine/swarm-engine.ts';
-import { presentTasks, REVISION_LABEL } from './engine/tasks.ts';
+import { presentTasks, REVISION_LABEL, templatesOf } from './engine/tasks.ts';
 import { PERMANENT_KEYS } from './keys.ts';
 import { managerProblem } from './managers.ts';
 import {
@@ -13,6 +13,7 @@ import {
   MANAGER_LABEL,
   memberLabel,
   RECREATE_ADVICE,
+  SERVICE_LABEL,
   type SwarmSettings,
 } from './model.ts';
 import { stateVolume } from './services.ts';
@@ -65,15 +66,14 @@ export async function configureSwarm(
     await engine.createNetwork(name, { [CLUSTER_LABEL]: name, [MANAGER_LABEL]: engine.managerId });
 }
 
-/** Removes the images and secrets that no service needs. Swarm's own rollback needs those of the previous spec. */
+/** Removes the images and secrets that no service needs. A gateway may run one of the cluster's images. */
 export async function pruneSwarm({ engine, images }: SwarmContext): Promise<void> {
   const state = await engine.state();
-  const specs = state.services.flatMap(({ Spec, PreviousSpec }) => [Spec, PreviousSpec ?? Spec]);
-  const used = [...specs.map((each) => each.TaskTemplate), ...presentTasks(state).map((each) => each.Spec)];
+  const used = [...templatesOf(state.services), ...presentTasks(state).map((each) => each.Spec)];
   const secrets = used.flatMap(({ ContainerSpec }) => ContainerSpec.Secrets ?? []);
   await engine.store.removeAllExcept([...PERMANENT_KEYS, ...secrets.map((each) => engine.store.keyOf(each))]);
   await images.prune(
-    used.map(({ ContainerSpec }) => ContainerSpec.Image),
+    [...used, ...templatesOf(state.neighbors)].map(({ ContainerSpec }) => ContainerSpec.Image),
     state.hosts.filter(isActive),
   );
 }
@@ -81,7 +81,7 @@ export async function pruneSwarm({ engine, images }: SwarmContext): Promise<void
 /** Balancers stop first, so that requests in flight complete while the nodes still respond. */
 export async function removeFromSwarm(keepsCertificates: boolean, context: SwarmContext): Promise<void> {
   const { name, engine, hosts: engines, images, progress } = context;
-  const { services, hosts } = await engine.state();
+  const { services, hosts, neighbors } = await engine.state();
   for (const isGlobal of [true, false]) {
     const group = services.filter(({ Spec }) => (Spec.Mode.Global !== undefined) === isGlobal);
     await removeServices(
@@ -94,10 +94,15 @@ export async function removeFromSwarm(keepsCertificates: boolean, context: Swarm
     socketsVolume(name),
     ...(keepsCertificates ? [] : [certificatesVolume(name)]),
   ];
+  // The containers of port holders that a gateway has taken over still have the cluster's label.
+  const staying = neighbors.map(({ Spec }) => Spec.Name);
   await engines.cleanUp(hosts.filter(isActive), progress, async (host) => {
     // Swarm removes the containers of the tasks only a moment later.
     const finished = (await host.containers()).filter(
-      ({ labels }) => labels[CLUSTER_LABEL] === name && REVISION_LABEL in labels,
+      ({ labels }) =>
+        labels[CLUSTER_LABEL] === name &&
+        REVISION_LABEL in labels &&
+        !staying.includes(labels[SERVICE_LABEL] ?? ''),
     );
     await all(finished, ({ id }) => host.remove(id));
     await all(volumes, (volume) => host.removeVolume(volume));
@@ -111,7 +116,10 @@ export async function removeFromSwarm(keepsCertificates: boolean, context: Swarm
   }
   if (keepsCertificates && (await engine.volumes.exists(certificatesVolume(name))))
     progress.print(`Certificates are kept in the volume ${certificatesVolume(name)} on each host.\n`);
-  await images.prune([], hosts.filter(isActive));
+  await images.prune(
+    templatesOf(neighbors).map(({ ContainerSpec }) => ContainerSpec.Image),
+    hosts.filter(isActive),
+  );
   for (const host of hosts) {
     if (host.isDrained) await engine.api.labelHost(host, drainedLabel(name), false);
     if (host.isMember) await engine.api.labelHost(host, memberLabel(name), false);

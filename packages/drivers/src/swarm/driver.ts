@@ -16,6 +16,8 @@ import { DockerDriver } from '../docker/driver.ts';
 import { startExec } from '../docker/one-off.ts';
 import type { ImageHost } from '../images/obtain.ts';
 import type { SwarmEngine } from './engine/swarm-engine.ts';
+import { requireFitForGateway } from './gateway/hosts.ts';
+import { SwarmGateway } from './gateway/runtime.ts';
 import { HostEngines } from './host-engines.ts';
 import { readHostLines } from './host-lines.ts';
 import { ImageDelivery } from './image-delivery.ts';
@@ -44,10 +46,12 @@ export class SwarmDriver extends DockerDriver {
     this.#settings = settings;
     this.#hosts = new HostEngines(engine);
     this.#images = new ImageDelivery(engine, this.#hosts, session);
+    engine.gateway = new SwarmGateway({ engine, hosts: this.#hosts, images: this.#images });
   }
 
   async scheduler(desired: DesiredApp, cluster: Cluster): Promise<Scheduler> {
     const engine = this.#engine;
+    await requireFitForGateway(desired, cluster, engine);
     const nodes = (desired.workloads ?? []).filter(({ role }) => role === 'backend');
     const pinned = await all(nodes, async ({ service, spec, imageId }) => {
       return [service, whyPinned(spec, await engine.imageVolumes(imageId || spec.image))] as const;

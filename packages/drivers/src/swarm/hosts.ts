@@ -13,7 +13,7 @@ import {
   suggest,
 } from '@rollcall/deploy';
 import { requireLinks, untilBalancersReady } from './balancers.ts';
-import type { Act, SwarmContext } from './context.ts';
+import type { Act, ServiceContext, SwarmContext } from './context.ts';
 import { convergenceOf } from './convergence.ts';
 import type { SwarmState } from './engine/api.ts';
 import type { Service, ServiceSpec } from './engine/objects.ts';
@@ -63,10 +63,10 @@ export async function admitHosts(context: SwarmContext): Promise<void> {
 }
 
 /** Gives hosts the images of the services, if they are new or may have missed a deploy. */
-async function catchUp(
+export async function catchUp(
   hosts: readonly SwarmHost[],
   state: SwarmState,
-  { name: cluster, engine, images }: SwarmContext,
+  { engine, images }: ServiceContext,
 ): Promise<void> {
   for (const { Spec } of state.services.filter((each) => !each.Spec.Mode.GlobalJob)) {
     const { Image: name } = Spec.TaskTemplate.ContainerSpec;
@@ -75,7 +75,7 @@ async function catchUp(
       Spec.Mode.Global
         ? running.some(({ NodeID }) => NodeID === id)
         : isMember && !excludedHosts(Spec).includes(id);
-    if (isShippedName(name, cluster) && (await engine.imageId(name)) === undefined) {
+    if (isShippedName(name) && (await engine.imageId(name)) === undefined) {
       // A prune may only have taken the name. An image that is gone must not block the deploy that replaces it.
       const id = labelOf(Spec.TaskTemplate, IMAGE_LABEL);
       if (!id || !(await engine.imageId(id))) continue;

@@ -57,7 +57,7 @@ export class ImageDelivery {
     for (const image of images) {
       const lacking = hosts.filter(({ id }) => !this.#present.has(`${id} ${image.name}`));
       if (lacking.length === 0) continue;
-      if (this.#isShipped(image.name)) await all(lacking, (host) => this.#ship(image, host));
+      if (isShippedName(image.name)) await all(lacking, (host) => this.#ship(image, host));
       else await pullOnHosts(image.name, lacking, this.#engine, this.#session);
       for (const { id } of lacking) this.#present.add(`${id} ${image.name}`);
     }
@@ -65,12 +65,13 @@ export class ImageDelivery {
 
   /** Whether a host is known to have an image, or can pull it. */
   isAvailable(name: string, { id }: SwarmHost): boolean {
-    return !this.#isShipped(name) || id === this.#engine.managerId || this.#present.has(`${id} ${name}`);
+    return !isShippedName(name) || id === this.#engine.managerId || this.#present.has(`${id} ${name}`);
   }
 
   /** Removes the shipped images that are no longer needed. A host that fails keeps them until the next time. */
   async prune(needed: readonly string[], hosts: readonly SwarmHost[]): Promise<void> {
-    const isUnneeded = (name: string) => this.#isShipped(name) && !needed.includes(name);
+    const isUnneeded = (name: string) =>
+      isShippedName(name, this.#engine.api.cluster) && !needed.includes(name);
     const unneededOn = async (engine: Pick<SwarmEngine, 'images'>) =>
       (await engine.images()).flatMap(({ names }) => names.filter(isUnneeded));
     // The manager has every image that was shipped, so this saves the connections if there is nothing to do.
@@ -83,10 +84,6 @@ export class ImageDelivery {
       await all(finished, ({ id }) => engine.remove(id));
       for (const name of await unneededOn(engine)) await engine.removeUnusedImage(name);
     });
-  }
-
-  #isShipped(name: string): boolean {
-    return isShippedName(name, this.#engine.api.cluster);
   }
 
   async #name({ imageId, spec }: NodeImage): Promise<string> {
@@ -144,6 +141,12 @@ export class ImageDelivery {
   async #ship({ name, title }: Delivery, host: SwarmHost): Promise<void> {
     const to = await this.#hosts.of(host, `to send it ${title}`);
     if ((await to.imageId(name)) !== undefined) return;
+    // The tag is a digest, and apps mostly have the same balancer image.
+    const tag = name.slice(name.lastIndexOf(':'));
+    const twin = (await to.images()).find(({ names }) =>
+      names.some((each) => isShippedName(each) && each.endsWith(tag)),
+    );
+    if (twin) return await to.tagImage(twin.id, name);
     const manager = this.#engine;
     const local = await otherEngine(manager, this.#session);
     await replicateImage({ manager, local, to, name, title, target: host.name }, this.#session).catch(

@@ -8,6 +8,8 @@ import { whyCopyPins } from './mounted-files.ts';
 export const MANAGER_LABEL = 'rollcall.manager';
 /** Docker gives the container of each task this label. */
 export const TASK_LABEL = 'com.docker.swarm.task.id';
+/** The same for the name of the task's service. */
+export const SERVICE_LABEL = 'com.docker.swarm.service.name';
 /** Images with a control port have this label. */
 export const CONTROL_LABEL = 'rollcall.control';
 
@@ -43,6 +45,8 @@ export interface SwarmHost {
   readonly role: 'manager' | 'worker';
   /** A deploy has given it the cluster's images, so it runs a balancer. */
   readonly isMember: boolean;
+  /** All clusters of which it is a member. */
+  readonly clusters: readonly string[];
   /** `rollcall drain --host` has moved its nodes away. */
   readonly isDrained: boolean;
 }
@@ -89,9 +93,10 @@ export function shippedName(cluster: string, digest: string): string {
   return `${NO_REGISTRY}/${releaseName(cluster, digest)}`;
 }
 
-export function isShippedName(name: string, cluster: string): boolean {
+/** @param cluster undefined for any cluster */
+export function isShippedName(name: string, cluster?: string): boolean {
   return [NO_REGISTRY, EARLIER_NO_REGISTRY].some((each) =>
-    name.startsWith(`${each}/${releaseName(cluster, '')}`),
+    name.startsWith(`${each}/${cluster === undefined ? '' : releaseName(cluster, '')}`),
   );
 }
 

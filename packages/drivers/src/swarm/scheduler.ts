@@ -25,6 +25,7 @@ import type { Act, SwarmContext } from './context.ts';
 import { convergenceOf } from './convergence.ts';
 import type { SwarmState } from './engine/api.ts';
 import { revised } from './engine/task-template.ts';
+import { planGatewayHosts } from './gateway/hosts.ts';
 import { admitHosts, newHosts, planHostDrain, spreadNodes, unevenServices } from './hosts.ts';
 import { HTTPS_SECRET } from './keys.ts';
 import { isActive, type SwarmSettings, whyPinned } from './model.ts';
@@ -34,7 +35,7 @@ import { updateNodes } from './update.ts';
 import { removeServices } from './wait.ts';
 
 export interface SwarmObservation {
-  readonly cluster: Pick<Cluster, 'name' | 'containers'>;
+  readonly cluster: Pick<Cluster, 'name' | 'containers' | 'all'>;
   readonly state: SwarmState;
   /** Why a service stays on the manager; undefined for those that are spread over the hosts. */
   readonly pinned: ReadonlyMap<string, string | undefined>;
@@ -60,6 +61,7 @@ export function swarmScheduler(desired: DesiredApp, observed: SwarmObservation, 
       return [
         ...steps('configure', (context) => configureSwarm(settings, context)),
         ...announced(additions, steps('admit hosts', admitHosts)),
+        ...planGatewayHosts(cluster, state, act),
       ];
     },
     deliver: (changing) =>

@@ -5,13 +5,16 @@ import {
   CLUSTER_LABEL,
   type DesiredContainer,
   differences,
+  type HostPort,
   type Spec,
   type Strategy,
   specInLabels,
   WATCH_SECONDS,
   type Workload,
 } from '@rollcall/deploy';
+import { portHolderOptions } from '../docker/balancer-ports.ts';
 import { createOptions } from '../docker/create-options.ts';
+import type { LogConfig } from '../docker/log-config.ts';
 import type { SwarmContext } from './context.ts';
 import type { SwarmState } from './engine/api.ts';
 import {
@@ -22,7 +25,7 @@ import {
   type UpdateConfig,
 } from './engine/objects.ts';
 import { excludedHosts, withPlacement } from './engine/placement.ts';
-import { endpointPorts, nodeTemplate } from './engine/task-template.ts';
+import { endpointPorts, holderTemplate, nodeTemplate } from './engine/task-template.ts';
 import { IMAGE_LABEL, labelOf } from './engine/tasks.ts';
 import type { NodeImage } from './image-delivery.ts';
 import { taskSecrets } from './keys.ts';
@@ -85,6 +88,23 @@ export async function balancerService(
   return withPlacement(spec, name, []);
 }
 
+export const portService = ({ port }: HostPort) => `${BALANCERS}_${port}`;
+
+export function portHolderService(
+  cluster: string,
+  port: HostPort,
+  image: string,
+  log: LogConfig,
+): ServiceSpec {
+  const options = portHolderOptions(cluster, port, log);
+  const base = serviceBase(cluster, portService(port), endpointPorts(options.HostConfig.PortBindings));
+  return withPlacement(
+    { ...base, TaskTemplate: holderTemplate(options, image), Mode: { Global: {} } },
+    cluster,
+    [],
+  );
+}
+
 /** With the network's ID, a later cluster of the same name does not find what a host that was down has kept. */
 export async function stateVolume({ name, engine }: SwarmContext): Promise<string> {
   return `rollcall.nodes.${name}.${(await engine.network(name))?.id.slice(0, 8)}`;
@@ -114,7 +134,7 @@ export function paced(spec: ServiceSpec, { atATime, order }: Strategy, watchMs: 
 }
 
 /** Swarm rolls back by itself if a task fails, so an update also finishes without the CLI. */
-function updateConfigs(pace: Pick<UpdateConfig, 'Parallelism' | 'Order' | 'Delay'>) {
+export function updateConfigs(pace: Pick<UpdateConfig, 'Parallelism' | 'Order' | 'Delay'>) {
   return {
     UpdateConfig: { ...pace, FailureAction: 'rollback', Monitor: WATCH_SECONDS * NS_PER_SECOND },
     RollbackConfig: {

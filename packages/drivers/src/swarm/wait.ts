@@ -1,6 +1,6 @@
 import { CheckPace, CliError, clusterContainers, logExcerpt, poll, stopSeconds } from '@rollcall/deploy';
 import { isPortTaken } from '../docker/engine-error.ts';
-import type { SwarmContext } from './context.ts';
+import type { ServiceContext } from './context.ts';
 import { convergenceOf } from './convergence.ts';
 import type { SwarmState } from './engine/api.ts';
 import type { ServiceSpec, Task } from './engine/objects.ts';
@@ -11,6 +11,7 @@ import {
   PREFIX_LABEL,
   presentTasks,
   stateOf,
+  TITLE_LABEL,
   taskStatus,
 } from './engine/tasks.ts';
 import { nodeSpec } from './services.ts';
@@ -29,7 +30,7 @@ const REMOVAL_TIMEOUT_MS = 120_000;
 export async function untilConverged(
   specs: readonly ServiceSpec[],
   before: SwarmState,
-  context: SwarmContext,
+  context: ServiceContext,
   check?: (tasks: readonly Task[]) => Promise<void>,
 ): Promise<void> {
   const { engine, progress, clock, readyTimeoutMs, watchMs } = context;
@@ -78,7 +79,7 @@ export async function untilConverged(
  *
  * @throws CliError `HOST_UNREACHABLE` if a host does not stop them
  */
-export async function removeServices(names: readonly string[], context: SwarmContext): Promise<void> {
+export async function removeServices(names: readonly string[], context: ServiceContext): Promise<void> {
   if (names.length === 0) return;
   const { engine, progress } = context;
   const before = await engine.state();
@@ -109,11 +110,12 @@ function stopTimeoutMs(specs: readonly ServiceSpec[]): number {
 const isNode = ({ Spec }: Task) => labelOf(Spec, PREFIX_LABEL) !== undefined;
 
 function taskTitle(task: Task, { hosts }: SwarmState): string {
+  const other = labelOf(task.Spec, TITLE_LABEL) ?? 'a port or name holder';
   const host = hosts.find(({ id }) => id === task.NodeID);
-  return `${isNode(task) ? nodeName(task) : 'a port or name holder'}${host ? ` on ${host.name}` : ''}`;
+  return `${isNode(task) ? nodeName(task) : other}${host ? ` on ${host.name}` : ''}`;
 }
 
-async function failure(task: Task, state: SwarmState, { name, engine }: SwarmContext): Promise<CliError> {
+async function failure(task: Task, state: SwarmState, { name, engine }: ServiceContext): Promise<CliError> {
   const message = `${taskTitle(task, state)} has failed: ${task.Status.Err}`;
   if (isPortTaken(task.Status.Err ?? '')) {
     return new CliError('PORT_TAKEN', message, {

@@ -6,6 +6,7 @@ import { callApi } from '../../docker/call-api.ts';
 import { engineError } from '../../docker/engine-error.ts';
 import { drainedLabel, memberLabel, type SwarmHost } from '../model.ts';
 import type { Node, Service, ServiceSpec, Task } from './objects.ts';
+import { withPlacement } from './placement.ts';
 
 /** A cluster's part of a Swarm at one moment. */
 export interface SwarmState {
@@ -14,6 +15,8 @@ export interface SwarmState {
   readonly services: readonly Service[];
   /** This includes the finished tasks that Swarm remembers. */
   readonly tasks: readonly Task[];
+  /** The services of other apps and of gateways. */
+  readonly neighbors: readonly (Service & { readonly isRunning: boolean })[];
 }
 
 /** An engine's place in its Swarm. See `Info` in https://github.com/moby/moby/blob/master/daemon/cluster/swarm.go */
@@ -47,6 +50,8 @@ export class SwarmApi {
   readonly cluster: string;
   readonly #docker: Docker;
   readonly #host: string;
+  /** The IDs of the cluster's services, including those that were removed since, whose tasks may still be stopping. */
+  readonly #services = new Set<string>();
 
   constructor(docker: Docker, host: string, cluster: string) {
     this.#docker = docker;
@@ -68,14 +73,27 @@ export class SwarmApi {
   }
 
   async read(): Promise<SwarmState> {
-    const [hosts, services, tasks] = await Promise.all([
+    const [hosts, listed, tasks] = await Promise.all([
       this.hosts(),
-      this.list<Service>('services'),
+      this.call<Service[]>('list its services', 'GET /services', {
+        query: { filters: { label: [CLUSTER_LABEL] } },
+      }),
       this.call<Task[]>('list its tasks', 'GET /tasks'),
     ]);
+    const services = listed.filter(({ Spec }) => Spec.Labels[CLUSTER_LABEL] === this.cluster);
+    for (const { ID } of services) this.#services.add(ID);
     // The attachment of an ordinary container is a task without a container spec.
-    const own = tasks.filter(({ Spec }) => Spec.ContainerSpec?.Labels?.[CLUSTER_LABEL] === this.cluster);
-    return { hosts, services, tasks: own };
+    const own = tasks.filter(
+      ({ Spec, ServiceID }) =>
+        this.#services.has(ServiceID) || Spec.ContainerSpec?.Labels?.[CLUSTER_LABEL] === this.cluster,
+    );
+    const running = tasks.filter(
+      (task) => task.DesiredState === 'running' && task.Status.State === 'running',
+    );
+    const neighbors = listed
+      .filter((each) => !services.includes(each))
+      .map((each) => ({ ...each, isRunning: running.some(({ ServiceID }) => ServiceID === each.ID) }));
+    return { hosts, services, tasks: own, neighbors };
   }
 
   async hosts(): Promise<SwarmHost[]> {
@@ -84,7 +102,7 @@ export class SwarmApi {
   }
 
   /** Lists the cluster's objects of one kind. */
-  async list<T>(kind: 'services' | 'secrets' | 'configs'): Promise<T[]> {
+  async list<T>(kind: 'secrets' | 'configs'): Promise<T[]> {
     const filters = { label: [`${CLUSTER_LABEL}=${this.cluster}`] };
     return await this.call(`list its ${kind}`, `GET /${kind}`, { query: { filters } });
   }
@@ -105,6 +123,16 @@ export class SwarmApi {
   async updateService(spec: ServiceSpec): Promise<void> {
     const call = { body: spec, image: spec.TaskTemplate.ContainerSpec.Image };
     await this.#update<Service>(`the service ${spec.Name}`, `/services/${spec.Name}`, () => call);
+  }
+
+  /**
+   * Gives a global service to another cluster. Its tasks keep running on that cluster's hosts, as long as nothing else
+   * changes, so this sends no new registry login.
+   */
+  async transferService(name: string, cluster: string): Promise<void> {
+    await this.#update<Service>(`the service ${name}`, `/services/${name}`, ({ Spec }) => ({
+      body: withPlacement({ ...Spec, Labels: { ...Spec.Labels, [CLUSTER_LABEL]: cluster } }, cluster, []),
+    }));
   }
 
   /** Swarm stops its tasks afterwards. */
@@ -155,6 +183,7 @@ export class SwarmApi {
 
 function asHost({ ID, Spec, Description, Status, ManagerStatus }: Node, cluster: string): SwarmHost {
   const { Labels = {}, Availability } = Spec;
+  const prefix = memberLabel('');
   return {
     id: ID,
     name: Description?.Hostname ?? ID,
@@ -165,6 +194,9 @@ function asHost({ ID, Spec, Description, Status, ManagerStatus }: Node, cluster:
     state: Status.State !== 'ready' ? 'down' : Availability === 'active' ? 'ready' : 'unavailable',
     role: ManagerStatus ? 'manager' : 'worker',
     isMember: memberLabel(cluster) in Labels,
+    clusters: Object.keys(Labels).flatMap((key) =>
+      key.startsWith(prefix) ? [key.slice(prefix.length)] : [],
+    ),
     isDrained: drainedLabel(cluster) in Labels,
   };
 }

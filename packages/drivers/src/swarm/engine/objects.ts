@@ -14,6 +14,8 @@ export interface TaskTemplate {
   readonly ContainerSpec: {
     readonly Image: string;
     readonly Labels?: Labels;
+    readonly Args?: readonly string[];
+    readonly Mounts?: readonly { readonly Type: string; readonly Source?: string }[];
     readonly Env?: readonly string[];
     readonly Healthcheck?: { readonly Test: readonly string[]; readonly Timeout?: number };
     readonly Secrets?: readonly SecretReference[];

@@ -6,6 +6,7 @@ import {
   type DesiredContainer,
   type EngineContainer,
   type ExecResult,
+  type GatewayRuntime,
   type LogOptions,
   type NetworkDefinition,
   type Progress,
@@ -24,6 +25,7 @@ import { logLines, timedStdout } from '../../docker/docker-logs.ts';
 import { type SwarmSettings, swarmSettings, TASK_LABEL } from '../model.ts';
 import { SwarmApi, type SwarmState } from './api.ts';
 import { likeExec, RemoteCommand, relayCommand } from './control.ts';
+import { withNeighbors } from './neighbors.ts';
 import type { Task, TaskTemplate } from './objects.ts';
 import { SwarmStore } from './store.ts';
 import { taskHealth } from './task-health.ts';
@@ -53,6 +55,8 @@ export class SwarmEngine extends DockerEngine {
   readonly store: SwarmStore;
   /** The manager's ID in the Swarm. */
   readonly managerId: string;
+  /** The driver sets it, because it needs the connections to the other hosts. */
+  gateway?: GatewayRuntime;
   readonly #progress: Progress;
   /** The tasks and the services that have been listed, by ID. */
   readonly #tasks = new Map<string, Task>();
@@ -73,7 +77,8 @@ export class SwarmEngine extends DockerEngine {
   async state(): Promise<SwarmState> {
     const state = await this.api.read();
     this.#lastState = state;
-    for (const { ID, Spec } of state.services) this.#templates.set(ID, Spec.TaskTemplate);
+    for (const { ID, Spec } of [...state.services, ...state.neighbors])
+      this.#templates.set(ID, Spec.TaskTemplate);
     for (const task of state.tasks) {
       this.#tasks.set(task.ID, task);
       this.#templates.set(task.ID, task.Spec);
@@ -94,7 +99,7 @@ export class SwarmEngine extends DockerEngine {
     this.#local = new Map(local.filter(isTask).map((each) => [each.labels[TASK_LABEL] ?? '', each]));
     const host = state.hosts.find(({ id }) => id === this.managerId)?.name ?? '';
     const others = local.filter((each) => !isTask(each)).map((each) => ({ ...each, host }));
-    return [...others, ...taskContainers(cluster, state)];
+    return [...withNeighbors(others, state), ...taskContainers(cluster, state)];
   }
 
   /** The settings of the last deploy. */
@@ -115,6 +120,11 @@ export class SwarmEngine extends DockerEngine {
   /** Whether Swarm manages the container, which is a task or the placeholder of a service. */
   isSwarmManaged(id: string): boolean {
     return this.#templates.has(id);
+  }
+
+  /** Whether Swarm runs anything in the name of a cluster. */
+  hasServices(cluster: string): boolean {
+    return [...this.#templates.values()].some((template) => labelOf(template, CLUSTER_LABEL) === cluster);
   }
 
   /** Returns what a container would get from its image and from the manager, and keeps that image. */
@@ -169,10 +179,10 @@ export class SwarmEngine extends DockerEngine {
   }
 
   override async creation(id: string): Promise<ContainerCreation | undefined> {
-    const task = this.#tasks.get(id);
-    if (!task) return await super.creation(id);
-    const own = await this.imageVariables(labelOf(task.Spec, IMAGE_LABEL) ?? '');
-    return { hostname: nodeName(task), env: { ...own, ...variablesOf(task.Spec.ContainerSpec) } };
+    const [task, template] = [this.#tasks.get(id), this.#templates.get(id)];
+    if (!template) return await super.creation(id);
+    const own = await this.imageVariables(labelOf(template, IMAGE_LABEL) ?? '');
+    return { hostname: task ? nodeName(task) : '', env: { ...own, ...variablesOf(template.ContainerSpec) } };
   }
 
   override async health(id: string): Promise<ContainerHealth | undefined> {

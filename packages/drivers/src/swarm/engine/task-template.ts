@@ -12,6 +12,7 @@ import {
 } from '@rollcall/deploy';
 import type { nameHolderOptions, portHolderOptions } from '../../docker/balancer-ports.ts';
 import type { createOptions } from '../../docker/create-options.ts';
+import type { gatewayPartOptions } from '../../docker/gateway-options.ts';
 import { NS_PER_SECOND, type SecretReference, type TaskTemplate } from './objects.ts';
 import { customCheck, taskHealthcheck } from './task-health.ts';
 import { ID_LENGTH, IMAGE_LABEL, PREFIX_LABEL, REVISION_LABEL } from './tasks.ts';
@@ -106,7 +107,7 @@ export function nodeTemplate(inputs: NodeTemplateInputs): TaskTemplate {
 
 /** The template has no networks, because a port holder only needs the host's. */
 export function holderTemplate(
-  options: ReturnType<typeof portHolderOptions | typeof nameHolderOptions>,
+  options: ReturnType<typeof portHolderOptions | typeof nameHolderOptions | typeof gatewayPartOptions>,
   image: string,
 ): TaskTemplate {
   const { Entrypoint, Labels, Healthcheck, HostConfig: host } = options;

@@ -9,6 +9,8 @@ export const PREFIX_LABEL = 'rollcall.prefix';
 export const IMAGE_LABEL = 'rollcall.image';
 /** It is new in each template, so it tells the tasks of an update from those before. */
 export const REVISION_LABEL = 'rollcall.revision';
+/** What messages call a task that is not a node. */
+export const TITLE_LABEL = 'rollcall.title';
 
 /** Nodes are named after tasks, because two tasks share a slot during an update. */
 export const ID_LENGTH = 6;
@@ -16,6 +18,11 @@ export const ID_LENGTH = 6;
 export const labelOf = ({ ContainerSpec }: TaskTemplate, label: string) => ContainerSpec.Labels?.[label];
 
 export const revisionOf = (template: TaskTemplate) => labelOf(template, REVISION_LABEL);
+
+/** The templates that services run, and those that Swarm's own rollback would return to. */
+export function templatesOf(services: readonly Service[]): TaskTemplate[] {
+  return services.flatMap(({ Spec, PreviousSpec = Spec }) => [Spec.TaskTemplate, PreviousSpec.TaskTemplate]);
+}
 
 export function nodeName({ ID, Spec }: Task): string {
   return `${labelOf(Spec, PREFIX_LABEL)}-${ID.slice(0, ID_LENGTH)}`;
@@ -88,7 +95,10 @@ export function asContainer(cluster: string, task: Task, { hosts }: SwarmState):
   };
 }
 
-function asPlaceholder(cluster: string, { ID, Spec: { TaskTemplate }, UpdatedAt }: Service): EngineContainer {
+export function asPlaceholder(
+  cluster: string,
+  { ID, Spec: { TaskTemplate }, UpdatedAt }: Service,
+): EngineContainer {
   const node = `${labelOf(TaskTemplate, PREFIX_LABEL)}-0`;
   return {
     ...common(cluster, TaskTemplate, { node, isPlaceholder: true }),
