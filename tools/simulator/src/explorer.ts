@@ -3,6 +3,23 @@ import { FLAWS } from './apps.ts';
 import { checkDeploy, checkPsAndRollback, oncePerState } from './recovery.ts';
 import type { Simulation, Step } from './simulation.ts';
 
+/** A killed command does nothing more, so one run with a copy of the host at each call covers all kills and reboots. */
+export async function crashesOf<S extends Pick<Simulation, 'run' | 'strike'> & { fork(): S }>(
+  simulation: S,
+  step: Step,
+) {
+  const crashes: S[] = [];
+  const onCall = (name: string, after: number) => {
+    for (const kind of ['kill', 'reboot'] as const) {
+      const crash = simulation.fork();
+      crash.strike({ kind, after }, name);
+      crashes.push(crash);
+    }
+  };
+  const { calls } = await simulation.run({ ...step, onCall });
+  return { histories: [...crashes, simulation], calls };
+}
+
 /** Explores the histories of one app. */
 export class Explorer {
   histories = 0;
@@ -21,22 +38,10 @@ export class Explorer {
     }
   }
 
-  /**
-   * A killed command does nothing more, so one run with a copy of the host at each call covers all kills and reboots.
-   *
-   * @returns the number of calls
-   */
+  /** @returns the number of calls */
   async everyCrash(simulation: Simulation, step: Step): Promise<number> {
-    const crashes: Simulation[] = [];
-    const onCall = (name: string, after: number) => {
-      for (const kind of ['kill', 'reboot'] as const) {
-        const crash = simulation.fork();
-        crash.strike({ kind, after }, name);
-        crashes.push(crash);
-      }
-    };
-    const { calls } = await simulation.run({ ...step, onCall });
-    for (const each of [...crashes, simulation]) await this.recover(each);
+    const { histories, calls } = await crashesOf(simulation, step);
+    for (const each of histories) await this.recover(each);
     return calls.length;
   }
 

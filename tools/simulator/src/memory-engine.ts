@@ -4,14 +4,20 @@ import {
   type DesiredContainer,
   type Engine,
   entrypointOf,
+  GATEWAY_DIRECTORY,
   keptName,
   nameHolderLabels,
   nameHolderName,
   variablesOf,
 } from '@rollcall/deploy';
+import { portHolderOptions } from '../../../packages/drivers/src/docker/balancer-ports.ts';
+import { gatewayPartOptions } from '../../../packages/drivers/src/docker/gateway-options.ts';
+import { appliedFile, createPart, loadTables, storedTable } from './memory-gateway.ts';
 import type { MemoryHost } from './memory-host.ts';
 import { INIT } from './memory-images.ts';
 import type { MemoryNodes } from './memory-nodes.ts';
+
+const LOG = { Type: 'none', Config: {} };
 
 /** The connection of one command to the host. */
 export interface Link {
@@ -34,8 +40,7 @@ export function memoryEngine(host: MemoryHost, nodes: MemoryNodes, link: Link): 
     hostFiles: linked(link, hostFileEffects(host)),
     host: 'memory://host',
     isLocal: false,
-    exec: (id, command) =>
-      link.call(command[0]?.endsWith('s6-svc') ? 'signal' : 'exec', () => nodes.exec(id, command)),
+    exec: (id, command) => link.call(execName(command), () => nodes.exec(id, command)),
     // The CLI falls back to `exec`.
     openExec: async () => undefined,
     async stop(id) {
@@ -51,6 +56,12 @@ export function memoryEngine(host: MemoryHost, nodes: MemoryNodes, link: Link): 
     },
   };
   return engine as Engine;
+}
+
+/** A call named `exec` only reads. */
+function execName(command: readonly string[]): string {
+  if (command[0]?.endsWith('s6-svc')) return 'signal';
+  return appliedFile(command) ? 'apply' : 'exec';
 }
 
 function linked<T>(link: Link, effects: Effects<T>): T {
@@ -81,12 +92,22 @@ function containerEffects(host: MemoryHost): Effects<Engine> {
       host.update(id, { networks, policy: 'unless-stopped' });
       return id;
     },
-    start: (id) => host.start(id),
+    createPortHolder(cluster, port, { imageId }) {
+      const id = createPart(host, portHolderOptions(cluster, port, LOG), imageId);
+      host.update(id, { port: { bind: port.address, port: port.port } });
+      return id;
+    },
+    createGatewayPart: (_, part, { imageId }) => createPart(host, gatewayPartOptions(part, LOG), imageId),
+    start(id) {
+      host.start(id);
+      loadTables(host);
+    },
     remove: (id) => host.remove(id),
     removeVolume: (name) => host.removeVolume(name),
     putFile: (id, { path, content }) =>
       host.update(id, { files: { ...host.get(id).files, [path]: String(content) } }),
-    readFile: (id, path) => host.find(id)?.files[path],
+    readFile: (id, path) =>
+      path === `${GATEWAY_DIRECTORY}/table` ? storedTable(host, host.find(id)) : host.find(id)?.files[path],
     fileSize: (id, path) => host.find(id)?.files[path]?.length,
     userOf: (id) => host.get(id).desired?.spec.user ?? '',
     creation(id) {

@@ -14,7 +14,9 @@ import {
   stopSeconds,
   variablesOf,
   volumeSource,
+  volumeTarget,
 } from '@rollcall/deploy';
+import { portOptions } from '../../../packages/drivers/src/docker/balancer-ports.ts';
 import { MemoryImages } from './memory-images.ts';
 
 type Files = Readonly<Record<string, string>>;
@@ -25,6 +27,12 @@ export interface MemoryContainer extends EngineContainer {
   /** With the image's variables. FLAW, JOB_SECONDS, RUN_SECONDS and AWAITS determine how its app behaves. */
   readonly env: Environment;
   readonly files: Files;
+  /** The arguments of a gateway or a link. */
+  readonly command?: readonly string[];
+  /** The port that a holder publishes while it runs. */
+  readonly port?: EngineContainer['published'][number];
+  /** Maps paths to Rollcall's own volumes, which are removed with their last container. */
+  readonly runtimeVolumes?: Files;
   readonly policy: string;
   readonly exitCode: number;
   readonly wasStopped?: boolean;
@@ -104,7 +112,8 @@ export class MemoryHost {
     const env = { ...variablesOf(this.images.get(imageId).config), ...spec.env };
     const name = containerName(cluster, node);
     const labels = oneOff ? oneOffLabels(cluster, oneOff) : containerLabels(cluster, desired);
-    const id = this.reserve(name, labels, imageId);
+    const held = portOptions(cluster, desired, this.images.get(imageId).config);
+    const id = this.reserve(name, { ...labels, ...held.labels }, imageId);
     if (id === undefined) throw new CliError('ENGINE_FAILED', `the name ${name} is taken`);
     const mounts = Object.entries({ ...spec.volumes, ...inheritedVolumes }).map(([path, volume]): Mount => {
       const source = volumeSource(volume) ?? this.#newId();
@@ -116,15 +125,27 @@ export class MemoryHost {
       .slice(0, 1)
       .map(({ network }) => network);
     this.update(id, { desired, env, mounts, policy, networks });
+    this.mountRuntimeVolumes(id, held.volumes);
     return id;
+  }
+
+  mountRuntimeVolumes(id: string, binds: readonly string[]): void {
+    const runtimeVolumes = Object.fromEntries(
+      binds.map((each) => [volumeTarget(each), volumeSource(each) ?? '']),
+    );
+    for (const name of Object.values(runtimeVolumes)) this.writeVolume(name, {});
+    this.update(id, { runtimeVolumes });
   }
 
   start(id: string): void {
     const container = this.get(id);
-    const { desired, env, policy, networks } = container;
+    const { desired, env, policy, networks, port } = container;
     if (isActive(container)) return;
     if (!networks.every((name) => this.networks.has(name)))
       throw new CliError('ENGINE_FAILED', `a network of ${container.name} does not exist`);
+    if (port && this.all.some(({ published }) => published[0]?.port === port.port))
+      throw new CliError('PORT_TAKEN', `port ${port.port} is already allocated`);
+    if (port) this.update(id, { published: [port] });
     const runMs = desired?.oneOff ? ONE_OFF_MS : Number(env['RUN_SECONDS'] ?? 0) * 1000;
     const exit = runMs > 0 ? { at: this.now + runMs, code: 0 } : undefined;
     this.update(id, { state: 'running', exitCode: 0, wasStopped: false, startedAt: this.now, exit });
@@ -158,6 +179,7 @@ export class MemoryHost {
     if (!container) return;
     const { id, desired, mounts, startedAt } = container;
     this.containers.delete(id);
+    for (const name of Object.values(container.runtimeVolumes ?? {})) this.removeVolume(name);
     if (startedAt !== undefined && !desired?.oneOff) return;
     const named = Object.values({ ...desired?.spec.volumes, ...desired?.inheritedVolumes }).map(volumeSource);
     for (const { source } of mounts) if (!named.includes(source)) this.removeVolume(source);
@@ -169,6 +191,8 @@ export class MemoryHost {
 
   removeVolume(name: string): boolean {
     if (this.all.some(({ mounts }) => mounts.some(({ source }) => source === name))) return false;
+    if (this.all.some(({ runtimeVolumes = {} }) => Object.values(runtimeVolumes).includes(name)))
+      return false;
     this.volumes.delete(name);
     return true;
   }
@@ -181,7 +205,7 @@ export class MemoryHost {
   }
 
   #exit(id: string, exitCode: number): void {
-    this.update(id, { state: 'exited', exitCode, exit: undefined, drainedAt: undefined });
+    this.update(id, { state: 'exited', exitCode, exit: undefined, drainedAt: undefined, published: [] });
   }
 
   #newId(): string {

@@ -1,9 +1,10 @@
 /** What runs inside the containers: apps, their clients, and Rollcall's runtime. Gossip takes no time. */
 
-import type { BalancerView, ExecResult } from '@rollcall/deploy';
+import { type BalancerView, CLUSTER_LABEL, type ExecResult } from '@rollcall/deploy';
 import { STATUS_FILE } from '@rollcall/handler';
 import type { NodeResponses, ResponseCount } from '@rollcall/haproxy-handler';
 import type { ReadStatus } from '../../../packages/deploy/src/cluster/node-status.ts';
+import { appliedFile, applyTable } from './memory-gateway.ts';
 import type { MemoryContainer, MemoryHost } from './memory-host.ts';
 
 const STARTUP_MS = 150;
@@ -43,13 +44,16 @@ export class MemoryNodes {
   }
 
   /** An unknown command succeeds without output. */
-  exec(id: string, [program = '', first, , last = '']: readonly string[]): ExecResult | undefined {
+  exec(id: string, command: readonly string[]): ExecResult | undefined {
+    const [program = '', first, , last = ''] = command;
     const host = this.#host;
     const container = host.find(id);
     if (container?.state !== 'running') return undefined;
+    const table = appliedFile(command);
+    if (table) return applyTable(host, container, container.files[table] ?? '');
     const printing = (value: unknown) => ({ exitCode: 0, stdout: JSON.stringify(value), stderr: '' });
     if (first === STATUS_FILE) return printing(this.#status(container));
-    if (last.startsWith('/responses/')) return printing({ responses: this.#responses() });
+    if (last.startsWith('/responses/')) return printing({ responses: this.#responses(container) });
     if (last.startsWith('{')) return printing(this.#probe(JSON.parse(last).address));
     if (program.endsWith('s6-svc') && !container.exit) {
       if (first === '-1') host.drain(id);
@@ -60,6 +64,12 @@ export class MemoryNodes {
       stdout: '',
       stderr: '',
     };
+  }
+
+  #serversOf({ labels }: MemoryContainer): MemoryContainer[] {
+    return this.#host.all.filter(
+      (each) => isServer(each) && each.labels[CLUSTER_LABEL] === labels[CLUSTER_LABEL],
+    );
   }
 
   #inRotation(): MemoryContainer[] {
@@ -83,8 +93,8 @@ export class MemoryNodes {
     return node?.state === 'running' ? { status: this.#fails(node) ? 500 : 200 } : { error: 'ECONNREFUSED' };
   }
 
-  #responses(): NodeResponses[] {
-    return this.#host.all.filter(isServer).map((each) => {
+  #responses(balancer: MemoryContainer): NodeResponses[] {
+    return this.#serversOf(balancer).map((each) => {
       const total = this.#counts.get(each.id) ?? { responses: 0, errors: 0 };
       const urls = [
         { url: 'GET /', total, recent: total, waiting: 0, status: this.#fails(each) ? 500 : 200 },
@@ -100,15 +110,15 @@ export class MemoryNodes {
     const phase = drainedAt === undefined ? 'running' : now < drainedAt ? 'draining' : 'drained';
     const members = [{ name: node, address: id, status: 'alive' as const }];
     const common = { node, boot: id, role, phase, members } as const;
-    if (role === 'balancer') return { ...common, roleStatus: this.#view() };
+    if (role === 'balancer') return { ...common, roleStatus: this.#view(container) };
     if (!isWorker(container)) return { ...common, roleStatus: { port: 80 } };
     const state = phase !== 'running' ? 'draining' : isReady(container, now) ? 'ready' : 'starting';
     const roleStatus = { service: serviceOf(container), state, hasEnded: phase === 'drained' };
     return { ...common, role: 'worker', roleStatus };
   }
 
-  #view(): BalancerView {
-    const servers = this.#host.all.filter(isServer).map((each): BalancerView['servers'][number] => ({
+  #view(balancer: MemoryContainer): BalancerView {
+    const servers = this.#serversOf(balancer).map((each): BalancerView['servers'][number] => ({
       node: each.desired?.node ?? '',
       service: serviceOf(each) ?? '',
       boot: each.id,

@@ -1,5 +1,5 @@
 /** Runs commands on a host in memory, and injects faults into their engine calls. */
-import { CliError, LOCK_LABEL } from '@rollcall/deploy';
+import { CliError, LOCK_LABEL, lockName } from '@rollcall/deploy';
 import { type App, addImages, addOwnImages, CLUSTER, newHost } from './apps.ts';
 import { runLine } from './entry.ts';
 import { appContainers, startsEarly, violation } from './invariants.ts';
@@ -36,13 +36,31 @@ export interface Outcome {
   lockedMs: number;
 }
 
+/** A complete command line, and the app file in its working directory. */
+export interface Checkout {
+  readonly line: string;
+  readonly file: object;
+}
+
+/** A call that may have changed the host. */
+export interface EngineCall {
+  readonly before: MemoryHost;
+  /** That of the command's step. */
+  readonly line: string;
+  readonly changesApp: boolean;
+  /** Whether the command had the lock of a cluster. */
+  readonly holds: (cluster: string) => boolean;
+}
+
 /** The invariants are checked after all other calls. */
 const READS = /^(containers|life|health|exec|creation|networks?|exists|finishedImage|image\w+|read\w+)$/;
 const LATENCY_MS = 50;
 const PAUSE_MS = 1_000;
 /** Linux gives no process an ID above 2^22. */
 const NO_PROCESS = 2 ** 22 + 1;
-const LOCK = `rollcall.lock.${CLUSTER}`;
+const LOCK = lockName(CLUSTER);
+
+export const isRead = (call: string) => READS.test(call);
 
 export class Simulation {
   /** How many commands have run in this process. */
@@ -103,7 +121,7 @@ export class Simulation {
 
   /** Runs commands as if on separate machines. @throws Error if an engine call violates an invariant */
   async together(steps: readonly Step[]): Promise<Outcome[]> {
-    this.#endLockHolder();
+    this.#endLockHolders();
     this.host.advanceTo(this.host.now + PAUSE_MS);
     const [clock, nodes] = [new VirtualClock(this.host.now), new MemoryNodes(this.host)];
     try {
@@ -116,17 +134,18 @@ export class Simulation {
   }
 
   /** Earlier commands have exited, which spares the next one the wait for their heartbeat. */
-  #endLockHolder(): void {
-    const holder = this.host.find(LOCK)?.labels[LOCK_LABEL]?.replace(/"pid":\d+/, `"pid":${NO_PROCESS}`);
-    if (holder) this.host.update(LOCK, { labels: { [LOCK_LABEL]: holder } });
+  #endLockHolders(): void {
+    for (const { id, labels } of this.host.all) {
+      const holder = labels[LOCK_LABEL]?.replace(/"pid":\d+/, `"pid":${NO_PROCESS}`);
+      if (holder) this.host.update(id, { labels: { [LOCK_LABEL]: holder } });
+    }
   }
 
   async #start(step: Step, clock: VirtualClock, nodes: MemoryNodes): Promise<Outcome> {
     await clock.sleep(step.delayMs ?? 0);
     Simulation.commands += 1;
     this.transcript += `$ ${step.line}\n`;
-    const line = this.#prepare(step.line);
-    const file = { name: CLUSTER, 'x-rollcall': {}, services: this.app(this.version) };
+    const { line, file } = this.checkOut(step.line);
     const outcome: Outcome = { code: '', stdout: '', calls: [], changes: 0, lockedMs: 0 };
     const stderr = { write: (text: string) => (this.transcript += text) };
     const write = (text: string) => {
@@ -142,36 +161,44 @@ export class Simulation {
     return outcome;
   }
 
-  /** Does what the user does before a command. @returns the complete command line */
-  #prepare(line: string): string {
+  /** Does what the user does before a command. */
+  protected checkOut(line: string): Checkout {
     const [fromFile, checkedOut = this.version] = /^deploy(?: (\w+))?(?= -|$)/.exec(line) ?? [];
     this.version = checkedOut;
     const built = fromFile ? checkedOut : /app:(\w+)/.exec(line)?.[1];
     if (built) addImages(this.host, built);
     const words = fromFile ? line.replace(fromFile, 'deploy') : line;
     const watches = /^(deploy|rollback|restart|up)\b/.test(line) && !line.includes('--watch');
-    return watches ? `${words} --watch 1 --ready-limit 5` : words;
+    return {
+      line: watches ? `${words} --watch 1 --ready-limit 5` : words,
+      file: { name: CLUSTER, 'x-rollcall': {}, services: this.app(this.version) },
+    };
+  }
+
+  /** @returns the invariant that a call has violated */
+  protected judge({ before, line, changesApp, holds }: EngineCall): string | undefined {
+    if (changesApp && !holds(CLUSTER)) return 'the app was changed without the lock';
+    if (/^(deploy( \w+)?|rollback)$/.test(line) && startsEarly(before, this.host))
+      return 'a node was started before its dependency was ready';
+    return violation(before, this.host);
   }
 
   #link({ line, fault, onCall }: Step, outcome: Outcome, { clock, nodes, exit, abort }: Process): Link {
     const { host } = this;
-    const isOrdered = /^(deploy( \w+)?|rollback)$/.test(line);
-    let lock: { readonly id: string; readonly since: number } | undefined;
+    /** When the command created each of its locks and other reservations, by ID. */
+    const reservedAt = new Map<unknown, number>();
     const checked = <T>(name: string, effect: () => T): T => {
-      if (READS.test(name)) return effect();
+      if (isRead(name)) return effect();
       const before = new MemoryHost(host);
       const result = effect();
-      if (result !== undefined && result === host.find(LOCK)?.id)
-        lock = { id: String(result), since: host.now };
-      const holdsLock = lock && before.containers.has(lock.id);
-      if (lock && holdsLock) outcome.lockedMs = Math.max(outcome.lockedMs, host.now - lock.since);
+      if (name === 'reserve' && result !== undefined) reservedAt.set(result, host.now);
+      const holds = (cluster: string) => reservedAt.has(before.find(lockName(cluster))?.id);
+      const lockedAt = reservedAt.get(before.find(LOCK)?.id) ?? host.now;
+      outcome.lockedMs = Math.max(outcome.lockedMs, host.now - lockedAt);
       const [was, own] = [appContainers(before), appContainers(host)];
       const isChanged = was.length !== own.length || was.some((each, index) => each !== own[index]);
       outcome.changes += Number(isChanged);
-      const problem =
-        violation(before, host) ||
-        (isChanged && !holdsLock && 'the app was changed without the lock') ||
-        (isOrdered && startsEarly(before, host) && 'a node was started before its dependency was ready');
+      const problem = this.judge({ before, line, changesApp: isChanged, holds });
       if (problem) abort(new Error(`${problem}, by ${name}`));
       return result;
     };
