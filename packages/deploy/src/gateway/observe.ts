@@ -4,8 +4,9 @@ import { all } from '../model/async.ts';
 import { isNewer } from '../model/build.ts';
 import type { Environment, Published } from '../model/container.ts';
 import { type FoundGateway, gatewaysOf, gatewayVersion } from '../model/gateway.ts';
-import { buildOf } from '../model/own-images.ts';
+import { buildOf, ownName } from '../model/own-images.ts';
 import type { DesiredApp } from '../plan/desired.ts';
+import { UNRESOLVED } from '../plan/workload.ts';
 import { runtimeOf } from './containers.ts';
 import { readEntry, readHosts } from './entry.ts';
 import type { AppEntry } from './ownership.ts';
@@ -69,12 +70,14 @@ async function observePorts(
   const owner = neighbor(site.owner, cluster);
   const [own, owners] = [firstBalancer(cluster, desired), firstBalancer(owner)];
   const labelsOf = async (container: { readonly imageId: string } | undefined) =>
-    container?.imageId ? (await imageConfigOf(container, cluster))?.labels : undefined;
+    container && (await imageConfigOf(container, cluster))?.labels;
+  // The plan installs the current version of Rollcall's own image, whichever the engine has now.
+  const isPending = own?.imageId === UNRESOLVED && ownName(own.spec.image) !== undefined;
   const [gateway, entry, currentHosts, ownImage, serverImages] = await Promise.all([
     withTable(found, cluster),
     readEntry(cluster, desired),
     readHosts(cluster),
-    labelsOf(own),
+    isPending ? undefined : labelsOf(own),
     all(servers, labelsOf),
   ]);
   const holders = allHolders(cluster.all).filter((each) => each.owner === site.owner);
