@@ -3,6 +3,8 @@
 
 # How long the balancers get to stop accepting from a holder.
 RELEASE_SECONDS=12
+# This file is replaced whenever a socket moves, so that a second gateway reloads too.
+MOVED=$SHARED/moved
 
 # The balancers could have created a link or a directory with that name.
 is_private() { [ -d "$1" ] && [ ! -L "$1" ] && [ -O "$1" ]; }
@@ -22,6 +24,8 @@ take_over() {
     rm "$private/new"
   else
     mv -T "$private/new" "$private/socket"
+    touch $MOVED~
+    mv $MOVED~ $MOVED
   fi
 }
 

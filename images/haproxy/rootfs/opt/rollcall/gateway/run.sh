@@ -12,14 +12,14 @@ run_gateway() {
   # HAProxy finds the links by a relative path, because the length of a socket's path is limited.
   cd $RUN
   ln -s $SHARED/apps apps
-  touch $TABLE
+  touch $TABLE $MOVED
   exec 4< $SHARED
   register
   start_haproxy
   while ! $is_stopping; do
     is_running $haproxy || fail $EX_SOFTWARE 'HAProxy has exited'
-    # Descriptor 3 is the table that was loaded last.
-    if [ ! $TABLE -ef /dev/fd/3 ] || is_any_new $holders; then follow_table; fi
+    # The descriptors are the versions that were loaded last.
+    if [ ! $TABLE -ef /dev/fd/3 ] || [ ! $MOVED -ef /dev/fd/8 ] || is_any_new $holders; then follow_table; fi
     pause 0.2
   done
   stop_haproxy
@@ -63,7 +63,7 @@ start_haproxy() {
 }
 
 follow_table() {
-  exec 3< $TABLE
+  exec 3< $TABLE 8< $MOVED
   exclusively load
   if [ $status = 0 ]; then
     holders=$(cat next/holders)
