@@ -48,3 +48,8 @@ it('gives advice about an address that the machine no longer has', () => {
     advice: [expect.stringContaining('--bind')],
   });
 });
+
+it('explains the failure of a copy into a container with nested mounts', () => {
+  const nested = rejection(500, 'openat site/state.db: read-only file system');
+  expect(engineError(host, 'copy a file', nested).advice).toEqual([expect.stringContaining('`:ro`')]);
+});

@@ -31,18 +31,22 @@ export function engineError(host: string, what: string, error: unknown): CliErro
       cause: error,
     });
   }
-  if (isOutOfSubnets(words)) {
-    return new CliError('ENGINE_FAILED', `the engine could not ${what}: ${words}`, {
-      advice:
-        "Remove unused networks, or add a range to `default-address-pools` in the engine's daemon.json.",
-      cause: error,
-    });
-  }
+  return new CliError('ENGINE_FAILED', `the engine could not ${what}: ${words}`, {
+    advice: adviceFor(words),
+    cause: error,
+  });
+}
+
+function adviceFor(message: string) {
+  if (isOutOfSubnets(message))
+    return "Remove unused networks, or add a range to `default-address-pools` in the engine's daemon.json.";
   // The host had the address when the balancer was created, and has since moved to another network.
-  const advice = /cannot assign requested address/i.test(words)
-    ? msg`The host does not have that address. Choose another with ${suggest('up --bind ADDRESS')} or \`--stats-bind ADDRESS\`.`
-    : [];
-  return new CliError('ENGINE_FAILED', `the engine could not ${what}: ${words}`, { advice, cause: error });
+  if (/cannot assign requested address/i.test(message))
+    return msg`The host does not have that address. Choose another with ${suggest('up --bind ADDRESS')} or \`--stats-bind ADDRESS\`.`;
+  // Docker 29.5.1 to 29.8.1, and older versions with their security patches (moby#53716).
+  if (/^openat .*: read-only file system/.test(message))
+    return 'This version of Docker fails if a file is mounted inside a read-only mount. Upgrade it, or remove `:ro` from the outer mount.';
+  return [];
 }
 
 /** Whether a message of Docker, Podman or the kernel reports a port that is in use. */
