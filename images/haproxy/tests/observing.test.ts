@@ -1,3 +1,4 @@
+import type { RecentRequests } from '@rollcall/haproxy-handler';
 import {
   AMPLE_TIME,
   type Balancer,
@@ -9,6 +10,7 @@ import {
 } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import dashboard from '../../../docs/guides/grafana.json' with { type: 'json' };
+import { script, send, startAll } from './scripted/services.ts';
 
 let cluster: Cluster;
 let ha: Balancer;
@@ -103,4 +105,15 @@ it('each panel of the dashboard has something to show', async () => {
       await until(title, () => query(expr.replaceAll('$service', '.*')), {
         accept: ({ length }) => length > 0,
       });
+});
+
+// The new service causes a reload, which resets the counters that the tests above read.
+it("the dashboard's p95 is the duration of a request, not a point in a histogram's bucket", async () => {
+  await startAll(cluster, ha, { slow: { route: 'slow.example' } });
+  await send(ha, 'slow.example/slow', { headers: script({ delayMs: 1_100 }) });
+  const { p95Ms } = await until('the statistics', async () => {
+    const state = await request(`http://127.0.0.1:${ha.container.port(1936)}/rollcall/state`);
+    return state.json<{ requests: RecentRequests[] }>().requests.find(({ service }) => service === 'slow');
+  });
+  expect(p95Ms).toBe((await logged('/slow')).ms);
 });
