@@ -34,3 +34,7 @@ it('aborts on close in no backend if that is turned off', () => {
   expect(render(builtInText)).toContain('option abortonclose');
   expect(render(builtInText, { abortOnClose: false })).not.toContain('option abortonclose');
 });
+
+it('has no Lua action after the response, which would run inside the one that sends a reply', () => {
+  expect(builtInText).not.toMatch(/http-after-response lua\./);
+});
