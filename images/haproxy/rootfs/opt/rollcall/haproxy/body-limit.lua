@@ -4,13 +4,11 @@ local pages = require('pages')
 
 local body_limit = {}
 
-local function reject(txn) pages.send_text(txn, 413, 'The request body is too large.') end
-
 -- Returns only if the body is within the limit so far.
 function body_limit.check(txn, limit)
   local is_complete = txn.sf:internal_htx_has_eom() == '1'
   local length = is_complete and txn.f:req_body_len() or tonumber(txn.sf:req_fhdr('content-length'))
-  if length and length > limit then reject(txn) end
+  if length and length > limit then pages.send_text(txn, 413, 'The request body is too large.') end
   if length then return end
   -- A custom template may lack the backend.
   if not core.backends['rollcall:limited'] then pages.send_text(txn, 411, 'A Content-Length header is required.') end
@@ -37,7 +35,8 @@ function Filter:http_payload(txn, message)
   -- The size includes trailers and an end marker. Only a copy of the data tells their share, so it is made at the limit only.
   self.bytes = self.bytes + (self.bytes + size <= limit and size or #(message:body(0, -1) or ''))
   if self.bytes <= limit then return size end
-  if not self.has_response then reject(txn) end
+  -- HAProxy drops the body of a filter's reply but keeps its Content-Length (3.0.11), which clients report as a broken response.
+  if not self.has_response then pages.send(txn, 413, '') end
   return filter.ERROR
 end
 
