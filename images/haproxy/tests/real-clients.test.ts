@@ -17,6 +17,7 @@ const APP = readFileSync(new URL('streaming/app.js', import.meta.url), 'utf8');
 const NODE_SERVICES = {
   node: {},
   compressed: { ROLLCALL_SET: 'compression=on' },
+  buffered: { ROLLCALL_SET: 'buffering=on' },
   h2c: { ROLLCALL_APP_PROTOCOL: 'h2c' },
 };
 const SERVICES = [...Object.keys(NODE_SERVICES), 'uvicorn'];
@@ -37,6 +38,8 @@ async function startBalancer(name: string, env: Record<string, string>): Promise
   for (const host of Object.keys(NODE_SERVICES).map(hostOf)) {
     await until(`the certificate of ${host}`, () => requestSecurely(balancer, host));
   }
+  // Only nginx rejects this path.
+  await until('buffering', async () => (await send(balancer, `${hostOf('buffered')}/%zz`)).status === 400);
   return balancer;
 }
 
@@ -91,10 +94,10 @@ const post = (session: ClientHttp2Session, service: string, path: string, bytes:
 
 describe('uploads', () => {
   it.each(['node', 'h2c'])(
-    'an HTTP/2 client may send 4 MiB per round trip to the service %s',
+    'an HTTP/2 client may send 16 MiB per round trip to the service %s',
     async (service) => {
       const session = await openHttp2(service);
-      expect(session.remoteSettings.initialWindowSize).toBe(4 * 2 ** 20);
+      expect(session.remoteSettings.initialWindowSize).toBe(16 * 2 ** 20);
       expect(await text(post(session, service, '/', 10e6))).toBe('10000000');
     },
   );
@@ -116,6 +119,13 @@ describe('uploads', () => {
     },
   );
 
+  it('with buffering, one that the app does not read blocks no other stream either', async () => {
+    const session = await openHttp2('buffered');
+    await once(post(session, 'buffered', '/wait?unread', 60e6), 'finish');
+    await untilLogged('buffered', 'waiting /wait?unread');
+    expect(await text(post(session, 'buffered', '/', 1e6))).toBe('1000000');
+  });
+
   it('HTTP/3 carries them, and the balancer logs its limit', async () => {
     const upload = curl(`--http3-only --data-binary @- https://${hostOf('node')}`);
     expect(await shell(`head --bytes 1000000 /dev/zero | ${upload}`)).toBe('1000000');
@@ -123,7 +133,7 @@ describe('uploads', () => {
   });
 });
 
-describe.each(['node', 'compressed'])('server-sent events from the service %s', (service) => {
+describe.each(['node', 'compressed', 'buffered'])('server-sent events from the service %s', (service) => {
   async function subscribe(path: string): Promise<IncomingMessage> {
     const headers = { host: hostOf(service), connection: 'keep-alive', 'accept-encoding': 'gzip' };
     const [response] = await once(get(`${ha.url}${path}`, { headers, agent: false }), 'response');
@@ -162,6 +172,7 @@ describe('a client that leaves', () => {
     ['uvicorn', '--http2', 'node.internal/uvicorn'],
     ['node', '--http1.1', 'node.internal/wait'],
     ['compressed', '--http1.1 --compressed', 'compressed.internal/wait'],
+    ['buffered', '--http1.1', 'buffered.internal/wait'],
     ['h2c', '--http2 --data call', 'h2c.internal/wait'],
   ])('the service %s learns that `curl %s` has left, and gets no retry', async (service, options, target) => {
     const url = new URL(`https://${target}?${randomUUID()}`);

@@ -28,4 +28,6 @@ const routes = {
   '/large-headers': (_, response) => response.writeHead(200, { large: 'x'.repeat(47 * 1024) }).end(),
 };
 
-createServer((request, response) => routes[request.url.split('?')[0]](request, response)).listen(3000);
+createServer((request, response) =>
+  (routes[request.url.split('?')[0]] ?? routes['/'])(request, response),
+).listen(3000);

@@ -1,6 +1,6 @@
 export const DEFAULT_MAX_HEADER_KB = 32;
 /** docs/internals/balancer.md#tuning explains the choice. */
-export const DEFAULT_UPLOAD_WINDOW_KB = 4_096;
+export const DEFAULT_UPLOAD_WINDOW_KB = 16_384;
 
 /** Room for the headers that rules add, such as a token from `forward-auth`, when a body has filled the buffer. */
 const REWRITE_BYTES = 16_384;

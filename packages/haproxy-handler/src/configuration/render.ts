@@ -67,7 +67,7 @@ export interface ConfigurationValues {
   readonly waitSeconds?: number;
   /** The size limit for a request's URL and headers, in KiB. Default 32. */
   readonly maxHeaderKb?: number;
-  /** How much an HTTP/2 client can upload per round trip, in bytes. Default 4 MiB. */
+  /** How much an HTTP/2 client can upload per round trip, in bytes. Default 16 MiB. */
   readonly uploadWindowBytes?: number;
   /** Whether a request is aborted when its client closes the connection, even if only for sending. Default true. */
   readonly abortOnClose?: boolean;
