@@ -6,13 +6,14 @@ import { convergence } from './convergence/convergence.ts';
 import { gossip } from './gossip/gossip.ts';
 import { link } from './link/link.ts';
 import { overhead } from './overhead/overhead.ts';
-import { peers } from './peers/peers.ts';
+import { losses, peers } from './peers/peers.ts';
 import { profile } from './profile/profile.ts';
 import type { Part } from './result.ts';
 
 /** All parts, in the order in which the page shows them. */
 export const parts: readonly Part[] = [
   peers,
+  losses,
   clients,
   cli,
   link,

@@ -1,6 +1,6 @@
 import { Stage } from '@rollcall/testkit';
 import { Attempts } from '../attempts.ts';
-import type { Part } from '../result.ts';
+import type { Findings, Part } from '../result.ts';
 import { type ChangeLog, runChanges } from './changes.ts';
 import { peerContenders, rollcallContender } from './contenders.ts';
 import { measureCosts } from './cost.ts';
@@ -8,6 +8,7 @@ import { costTables, WORKLOADS } from './cost-findings.ts';
 import { minimalHaproxy } from './haproxy.ts';
 import { installPeers, otherProxies } from './install.ts';
 import { lossTable } from './losses.ts';
+import type { Installation, Peer } from './peer.ts';
 
 const FULL = {
   cost: { workloads: WORKLOADS, withGateway: true, rounds: 3, seconds: 2 },
@@ -21,18 +22,28 @@ const QUICK = {
   startSeconds: 0,
 };
 
-/** Rollcall and other reverse proxies, in one run. */
+/** What a request costs in Rollcall and in other reverse proxies. */
 export const peers: Part = {
   name: 'peers',
   about:
     'Rollcall and other reverse proxies on one engine. Their configurations are in [tools/bench](../tools/bench/src/peers).',
   run: async ({ quick, log }) => {
-    const { cost, changes, startSeconds } = quick ? QUICK : FULL;
+    const { cost } = quick ? QUICK : FULL;
     const attempts = new Attempts(log);
-    const stage = await Stage.open('bench-peers');
-    try {
-      const installed = await installPeers(stage, [minimalHaproxy, ...(await otherProxies(quick))], attempts);
-      const costs = await measureCosts(installed, cost, attempts);
+    return await compare([minimalHaproxy, ...(await otherProxies(quick))], attempts, async (installed) =>
+      costTables(await measureCosts(installed, cost, attempts), cost),
+    );
+  },
+};
+
+/** How many requests each of them loses while nodes change. */
+export const losses: Part = {
+  name: 'losses',
+  about: 'Rollcall and its peers under load, while nodes change.',
+  run: async ({ quick, log }) => {
+    const { changes, startSeconds } = quick ? QUICK : FULL;
+    const attempts = new Attempts(log);
+    return await compare(await otherProxies(quick), attempts, async (installed) => {
       // The smoke test leaves Rollcall out, because `convergence` already changes its nodes.
       const own = quick ? [] : [rollcallContender(startSeconds)];
       const logs = new Map<string, ChangeLog>();
@@ -43,10 +54,21 @@ export const peers: Part = {
         );
         if (changeLog) logs.set(name, changeLog);
       }
-      const tables = [...costTables(costs, cost), lossTable(logs, changes, startSeconds)];
-      return { tables, plots: [], missing: attempts.missing };
-    } finally {
-      await stage.close();
-    }
+      return [lossTable(logs, changes, startSeconds)];
+    });
   },
 };
+
+async function compare(
+  proxies: readonly Peer[],
+  attempts: Attempts,
+  measure: (installed: ReadonlyMap<Peer, Installation>) => Promise<Findings['tables']>,
+): Promise<Findings> {
+  const stage = await Stage.open('bench-peers');
+  try {
+    const tables = await measure(await installPeers(stage, proxies, attempts));
+    return { tables, plots: [], missing: attempts.missing };
+  } finally {
+    await stage.close();
+  }
+}
