@@ -27,6 +27,7 @@ import { SwarmApi, type SwarmState } from './api.ts';
 import { likeExec, RemoteCommand, relayCommand } from './control.ts';
 import { withNeighbors } from './neighbors.ts';
 import type { Task, TaskTemplate } from './objects.ts';
+import { NEW_NAME_LABEL, newNames, renameMarker } from './renames.ts';
 import { SwarmStore } from './store.ts';
 import { taskHealth } from './task-health.ts';
 import { taskLog } from './task-logs.ts';
@@ -98,8 +99,20 @@ export class SwarmEngine extends DockerEngine {
       labels[CLUSTER_LABEL] === cluster && PREFIX_LABEL in labels;
     this.#local = new Map(local.filter(isTask).map((each) => [each.labels[TASK_LABEL] ?? '', each]));
     const host = state.hosts.find(({ id }) => id === this.managerId)?.name ?? '';
-    const others = local.filter((each) => !isTask(each)).map((each) => ({ ...each, host }));
+    const names = newNames(local);
+    const others = local
+      .filter((each) => !isTask(each))
+      .map((each) => ({ ...each, name: names.get(each.id) ?? each.name, host }));
     return [...withNeighbors(others, state), ...taskContainers(cluster, state)];
+  }
+
+  /** Works once for each container. Its old name stays taken until it is removed. */
+  override async rename(id: string, name: string): Promise<void> {
+    await this.reserve(renameMarker(id), { [NEW_NAME_LABEL]: name });
+  }
+
+  override async remove(id: string): Promise<void> {
+    await Promise.all([super.remove(id), super.remove(renameMarker(id))]);
   }
 
   /** The settings of the last deploy. */
