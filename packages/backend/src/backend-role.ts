@@ -51,7 +51,7 @@ export function backendRole({ name, services, variables = {}, probe, job, ...def
       const known = stateBefore(before);
       return announcement(config, known?.state ?? 'starting', initialRoutes(config.routes, known?.routes));
     },
-    onDemand: (config) => names.filter((each) => each === jobOf(config)?.app),
+    oneShots: (config) => names.filter((each) => each === jobOf(config)?.app),
     start: (context) => {
       const scheduled = jobOf(context.config);
       if (scheduled) return Job.start(context, scheduled.app, scheduled.cron);

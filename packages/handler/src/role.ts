@@ -34,7 +34,7 @@ export interface Role<V extends Variables = Variables> {
    */
   backendTags?(config: ConfigOf<V>, before?: Before): BackendAnnouncement | undefined;
   /** Names the services that do not start with the node, because the role runs them with `Supervisor.runOnce`. */
-  onDemand?(config: ConfigOf<V>): readonly string[];
+  oneShots?(config: ConfigOf<V>): readonly string[];
   start(context: Context<ConfigOf<V>>): RunningRole | Promise<RunningRole>;
 }
 

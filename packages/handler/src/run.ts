@@ -20,7 +20,7 @@ export async function run(signals: Signals): Promise<void> {
   const prepared = await prepareOnce(signals).catch((error) => giveUp(error, services, signals));
   if (!prepared) return;
   // Start the services first, because clients are waiting for the app. The rest loads while it starts.
-  await services.begin(prepared.role.onDemand?.(prepared.config));
+  await services.begin(prepared.role.oneShots?.(prepared.config));
   const { hostRole } = await import('./host-role.ts');
   await hostRole(prepared, services, signals);
 }

@@ -58,9 +58,9 @@ export class Supervisor {
   }
 
   /** Starts the services that have `waits` set, except for those that are left to `runOnce`. Idempotent. */
-  async begin(onDemand: readonly string[] = []): Promise<void> {
+  async begin(oneShots: readonly string[] = []): Promise<void> {
     try {
-      const names = serviceNames(await readdir(this.#scandir)).filter((name) => !onDemand.includes(name));
+      const names = serviceNames(await readdir(this.#scandir)).filter((name) => !oneShots.includes(name));
       await Promise.all(names.map((name) => this.#beginOne(join(this.#scandir, name))));
     } catch (cause) {
       throw controlFailed(`Cannot start the waiting services in ${this.#scandir}`, cause);
