@@ -51,6 +51,12 @@ export class Machine {
     await untilListening(await stage.run({ image: await hostImage(stage), cmd: SSHD, network, binds }));
   }
 
+  /** Keeps packets for an address from leaving the machine, unless an overlay network carries them. */
+  async confine(address: string): Promise<void> {
+    const rule = ['POSTROUTING', '--out-interface', 'eth+', '--destination', address, '--jump', 'DROP'];
+    await this.engine.run('/links/iptables', '--table', 'mangle', '--insert', ...rule);
+  }
+
   /** Drops the incoming packets that match an iptables rule, while an action runs. */
   async dropping<T>(rule: readonly string[], action: () => Promise<T>): Promise<T> {
     const change = (how: string) =>
