@@ -1,3 +1,3 @@
 export { type Account, accountOf } from './account.ts';
-export { earlierRelease, type Release } from './release.ts';
+export { earlierRelease, earlierReleaseAlongside, type Release } from './release.ts';
 export { run } from './run.ts';

@@ -67,8 +67,21 @@ export async function earlierRelease(
   return release;
 }
 
+/** Like `earlierRelease`, but the workspace's images remain the `latest`. */
+export async function earlierReleaseAlongside(
+  ...[workspace, commit, engine, progress]: Parameters<typeof earlierRelease>
+): Promise<Release> {
+  const today = { directory: workspace, tag: 'today' };
+  await keepImages(engine.docker, today);
+  try {
+    return await earlierRelease(workspace, commit, engine, progress);
+  } finally {
+    await useImages(engine.docker, today);
+  }
+}
+
 /** Tags a release's images as `latest`, which is the tag that the CLI uses. */
-export async function useImages(docker: Docker, release: Release): Promise<void> {
+export async function useImages(docker: Docker, release: Omit<Release, 'program'>): Promise<void> {
   for (const name of await imagesOf(release)) {
     const image = `${name}:${release.tag}`;
     if (await isThere(docker, image)) await docker.getImage(image).tag({ repo: name, tag: 'latest' });
@@ -76,7 +89,7 @@ export async function useImages(docker: Docker, release: Release): Promise<void>
 }
 
 /** Adds the release's tag, because the builder removes a replaced image unless it has another tag. */
-async function keepImages(docker: Docker, { directory, tag }: Release): Promise<void> {
+async function keepImages(docker: Docker, { directory, tag }: Omit<Release, 'program'>): Promise<void> {
   for (const name of await imagesOf({ directory })) {
     if (await isThere(docker, name)) await docker.getImage(name).tag({ repo: name, tag });
   }
