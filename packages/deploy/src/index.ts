@@ -88,8 +88,7 @@ export { execute, runSteps } from './execute/execute.ts';
 export { holderModel } from './execute/holders.ts';
 export { appSidecars } from './execute/networks.ts';
 export type { StepContext } from './execute/step-context.ts';
-export { readHosts } from './gateway/entry.ts';
-export { readHostTables, sharedAddresses } from './gateway/read.ts';
+export { sharedAddresses } from './gateway/read.ts';
 export type { GatewayRuntime } from './gateway/runtime.ts';
 export { gatewayFor, shareablePorts } from './gateway/site.ts';
 export { all, type Clock, poll, systemClock, type Waiting, within } from './model/async.ts';
@@ -143,7 +142,6 @@ export {
   gatewayLabels,
   gatewaysOf,
   gatewayVolume,
-  lendsPorts,
 } from './model/gateway.ts';
 export {
   commandOf,
