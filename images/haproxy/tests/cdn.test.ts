@@ -33,7 +33,7 @@ const TLS_PORT = 6000;
 const SERVICES = {
   shop: { route: `${SHOP},plain.test` },
   native: { route: 'native.test', settings: [`allow-from=Cloudflare,${OFFICE}`] },
-  lua: { route: 'lua.test', settings: [`allow-from=cloudflare,${OFFICE}`, 'request-header=X-Lua: 1'] },
+  lua: { route: 'lua.test', settings: [`allow-from=cloudflare,${OFFICE}`, 'redirect-slash=remove'] },
   office: { route: 'office.test', settings: [`allow-from=${OFFICE},${CLOUDFLARE}`] },
   stream: { route: `tls:${SHOP}:${TLS_PORT}` },
 };
@@ -151,6 +151,15 @@ describe('a CDN that connects over HTTP', () => {
         redirectProblem.startsWith(`${host} seems to be in a redirect loop`),
     });
     expect(await unaware.container.logs()).not.toContain('redirect-loop');
+  });
+
+  it('gets a redirect that Lua sends', async () => {
+    expect(
+      JSON.parse((await browse(unaware, 'lua.test/cart/', '--no-location', '-w', '%{json}')).stdout),
+    ).toMatchObject({
+      response_code: 308,
+      redirect_url: 'http://lua.test/cart',
+    });
   });
 
   it("is served once it is trusted, and only its visitors' HTTP requests are redirected", async () => {
