@@ -30,7 +30,7 @@ x-rollcall:
   ${keys}
   protect: true
   directory: ${data}
-  mounts: { .: config, ./relative: data, ./state.db: data-file }
+  mounts: { .: config, ./relative: data, ./state.db: { db: data-file } }
   preview: { expire: "\${EXPIRE:-7d}" }
 services:
   web:

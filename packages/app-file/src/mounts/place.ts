@@ -38,12 +38,16 @@ export interface PlacedMounts {
 
 type Decided = LocalMount & { readonly decision: Decision };
 
-/** @param document the output of `docker compose config` */
+/**
+ * @param document the output of `docker compose config`
+ * @param sourceOf returns the path from which a `config` mount is read
+ */
 export async function placeMounts(
   app: App,
   document: unknown,
   project: MountProject,
   isRemote: boolean,
+  sourceOf = (path: string) => path,
 ): Promise<PlacedMounts> {
   const { mounts: decisions = {}, directory } = app.cluster;
   const mounts = isRemote || app.cluster.mounts ? await localMounts(document, project) : [];
@@ -75,7 +79,7 @@ export async function placeMounts(
       ({ key, decision }) =>
         isData(decision) || (decision === 'development' && !mounts.some((each) => each.key === key)),
     );
-    const tree = readTree(mount.path, excluded.map(within), project.directory);
+    const tree = readTree(sourceOf(mount.path), excluded.map(within), project.directory);
     // The engine cannot create a mount point in a read-only mount.
     const points = innerData.map((each) => ({
       path: within(each),

@@ -1,12 +1,11 @@
 /** Turns an app into its preview. */
-import { existsSync, readFileSync, realpathSync } from 'node:fs';
-import { join } from 'node:path';
 import { PREVIEW_LABEL, type Progress } from '@rollcall/deploy';
 import { driverKeys } from '@rollcall/drivers';
 import { type Route, tcpPortOf } from '@rollcall/membership';
 import type { App, AppService } from '../file/app.ts';
 import { type ClusterExtension, EXTENSION } from '../file/extension.ts';
-import { type ConfigMount, type PlacedMounts, placeMounts } from '../mounts/place.ts';
+import { type PlacedMounts, placeMounts } from '../mounts/place.ts';
+import { configSource, withSubstitutes } from './config-files.ts';
 import { withOwnData } from './data.ts';
 import { ownVariables } from './env-file.ts';
 import { DEFAULT_LIFETIME_MS } from './keys.ts';
@@ -32,7 +31,9 @@ export async function placePreview(
   progress: Pick<Progress, 'print'>,
 ): Promise<PlacedMounts> {
   // On a local engine too, only the file can tell data from configuration.
-  const placed = await placeMounts(app, document, preview.project, true);
+  const placed = await placeMounts(app, document, preview.project, true, (path) =>
+    configSource(path, preview.substitutes),
+  );
   const own = withOwnData(placed);
   const derived = previewRoutes(app, preview);
   const unusedKeys = [`${EXTENSION}.directory`, `${EXTENSION}.balancer-volume`];
@@ -51,7 +52,7 @@ export async function placePreview(
       cluster: clusterKeys(app.cluster),
       services: own.app.services.map((service) => previewService(service, derived.routes, preview)),
     },
-    configs: placed.configs.flatMap((config) => withSubstitutes(config, preview)),
+    configs: placed.configs.flatMap((config) => withSubstitutes(config, preview.substitutes)),
     data: own.data,
     problems,
   };
@@ -117,17 +118,4 @@ function previewService(
       extras,
     },
   };
-}
-
-/** A mounted directory may contain production's env files and secrets. */
-function withSubstitutes(config: ConfigMount, { substitutes }: Preview): ConfigMount[] {
-  const existing = [...substitutes].filter(([path]) => existsSync(path));
-  const byRealPath = new Map(existing.map(([path, substitute]) => [realpathSync(path), substitute]));
-  const root = realpathSync(config.path);
-  const entries = config.entries.flatMap((entry) => {
-    const substitute = entry.content && byRealPath.get(join(root, entry.path));
-    if (!substitute) return [entry];
-    return existsSync(substitute) ? [{ ...entry, content: readFileSync(substitute) }] : [];
-  });
-  return entries.length > 0 ? [{ ...config, entries }] : [];
 }
