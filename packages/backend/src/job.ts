@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import type { Context, DrainBudget, RunningRole } from '@rollcall/handler';
+import type { ConfigOf, Context, DrainBudget, RunningRole, settings } from '@rollcall/handler';
 import { type Run, Scheduler, type ScheduleStatus } from '@rollcall/schedule';
 import { type JobConfig, SCHEDULE_DIRECTORY } from './job-variables.ts';
 import type { BackendConfig } from './variables.ts';
@@ -11,6 +11,9 @@ export interface JobStatus extends Pick<WorkerStatus, 'service' | 'state' | 'has
 }
 
 type JobContext = Context<BackendConfig & JobConfig>;
+
+/** The time for s6 to restart a killed handler, and to stop the processes that its run leaves behind. */
+const RECOVERY_MS = 15_000;
 
 /**
  * A node that runs its app at cron times. To a deploy it is a worker, whose drain waits for the current run. A failed
@@ -35,10 +38,14 @@ export class Job implements RunningRole {
     this.#context = context;
     this.#app = app;
     this.#isDraining = context.before?.isDraining ?? false;
+    // The configuration of every role includes the node's settings.
+    const { stopSeconds } = context.config as JobContext['config'] & ConfigOf<typeof settings>;
     this.#scheduler = new Scheduler({
       cron,
       timezone: context.config.scheduleTimezone,
       timeoutMs: context.config.scheduleTimeoutSeconds * 1000,
+      // A restarted handler has stopped its orphan, and any other has to wait for that.
+      orphanMs: context.before ? 0 : RECOVERY_MS + stopSeconds * 1000,
       directory: SCHEDULE_DIRECTORY,
       task: (signal, run) => this.#run(signal, run),
       onStatus: (status) => {

@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { PAUSED_FILE, REQUESTED_FILE, readDirectory } from './directory.ts';
+import { PAUSED_FILE, REQUESTED_FILE, readDirectory, writeState } from './directory.ts';
 import { Scheduler, type SchedulerOptions } from './scheduler.ts';
 import type { ScheduleStatus } from './status.ts';
 
@@ -148,4 +148,24 @@ it('starts afresh from a damaged state', async () => {
   await create('state.json');
   open();
   await stored({ handledUntil: at('01T12:00'), runs: [] });
+});
+
+it('repeats no run when the state is lost', async () => {
+  const { reports } = open();
+  setClock('02T03:00');
+  await reports({ runs: [{ outcome: 'succeeded' }] });
+  await rm(join(directory, 'state.json'));
+  await stored({ handledUntil: at('02T03:00'), runs: [] });
+  expect(starts).toHaveLength(1);
+});
+
+it('gives the work of a dead scheduler time to stop', async () => {
+  const run = { number: 1, isRequested: true, startedAt: 0, deadline: 0, outcome: 'running' } as const;
+  await writeState(directory, { cron: 'manual', timezone: 'UTC', handledUntil: 0, runs: [run] });
+  await create(REQUESTED_FILE);
+  const openedAt = performance.now();
+  const task = async () => expect(performance.now() - openedAt).toBeGreaterThan(900);
+  await open({ orphanMs: 900, task }).reports({
+    runs: [{ outcome: 'succeeded' }, { outcome: 'interrupted' }],
+  });
 });

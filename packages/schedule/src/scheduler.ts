@@ -14,6 +14,8 @@ export interface SchedulerOptions extends Times {
   /** It must exist on a local file system. Its path has at most 80 bytes, because it contains Unix sockets. */
   readonly directory: string;
   readonly timeoutMs: number;
+  /** How long the work of a scheduler that has died may continue. No run starts in that time. Default: 0. */
+  readonly orphanMs?: number;
   /**
    * Does the work, and rejects if that fails; the message is stored. When the signal aborts, it has to stop the work
    * before it settles, because the next run may then start.
@@ -47,6 +49,9 @@ export class Scheduler {
   #turn: Promise<void> | undefined;
   /** The earliest start of its next turn, on the monotonic clock. */
   #retryAt = 0;
+  #hasState = false;
+  /** A run that was found without its scheduler, and when it is over on the monotonic clock. */
+  #orphan: { readonly number: number; readonly endsAt: number } | undefined;
   #error: string | undefined;
   #status: ScheduleStatus | undefined;
   /** Time zone arithmetic is too slow for every poll. */
@@ -105,7 +110,9 @@ export class Scheduler {
   async #read(): Promise<View> {
     const contents = await readDirectory(this.#options.directory);
     const now = Date.now();
-    this.#since = Math.min(this.#since, now);
+    // If the state is lost, any time until now may have had its run.
+    this.#since = this.#hasState && !contents.stored ? now : Math.min(this.#since, now);
+    this.#hasState = contents.stored !== undefined;
     const state = adopted(contents.stored, this.#options, this.#since, now);
     const key = `${state.handledUntil} ${this.#since}`;
     if (this.#cached?.key !== key) this.#cached = { key, due: nextDue(state, this.#since) };
@@ -139,6 +146,10 @@ export class Scheduler {
     if (!this.#isStarted) return;
     const { now, due, isDue, isPaused, isRequested } = view;
     const [last] = view.state.runs;
+    if (last?.outcome === 'running' && this.#mayContinue(last)) {
+      this.#retryAt = performance.now() + POLL_MS;
+      return;
+    }
     let state = isDue ? { ...view.state, handledUntil: now } : view.state;
     if (last?.outcome === 'running') state = withRun(state, { ...last, outcome: 'interrupted' });
     const isScheduled = due !== undefined && isDue && !isPaused;
@@ -157,6 +168,12 @@ export class Scheduler {
     this.#wake?.();
     const result = await this.#run(run);
     await this.#store(withRun(state, { ...run, ...result, endedAt: Date.now() }));
+  }
+
+  #mayContinue({ number }: Run): boolean {
+    if (this.#orphan?.number !== number)
+      this.#orphan = { number, endsAt: performance.now() + (this.#options.orphanMs ?? 0) };
+    return performance.now() < this.#orphan.endsAt;
   }
 
   async #store(state: State): Promise<void> {
