@@ -1,13 +1,13 @@
-const NOTICE = /^(delayed|unfinished|abandoned|404) ([^\s<]\S*) (\S+) (\S+)$/;
+const NOTICE = /^(delayed|unfinished|abandoned|abandoned-late|404) ([^\s<]\S*) (\S+) (\S+)$/;
 
 /** An event that a request's own log line reports too late, or not at all. */
 export interface RequestNotice {
   /**
    * - `delayed`, `unfinished`: the node has not begun to respond after 2 s, and after 15 s (delays.lua).
-   * - `abandoned`: the client has left between those two times.
+   * - `abandoned`, `abandoned-late`: the client has left between those two times, or after both.
    * - `404`: the node responded with 404, and the request is retried at another release.
    */
-  readonly event: 'delayed' | 'unfinished' | 'abandoned' | '404';
+  readonly event: 'delayed' | 'unfinished' | 'abandoned' | 'abandoned-late' | '404';
   readonly node: string;
   readonly method: string;
   readonly path: string;

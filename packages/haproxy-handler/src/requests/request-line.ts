@@ -43,8 +43,12 @@ export function parseRequestLine(line: string): EndedRequest | undefined {
   const request = line.startsWith('{') ? parseJson(line) : parseShort(line);
   // A connection that failed before it sent a request, for example in the TLS handshake, has status 0.
   if (request?.status === 0) return undefined;
-  // HAProxy logs 400 for a client that left while it waited for the response.
-  return request?.status === 400 && request.end?.startsWith('CH') ? { ...request, status: -1 } : request;
+  return request && hasClientLeft(request) ? { ...request, status: -1 } : request;
+}
+
+/** HAProxy logs 400 for a client that leaves during a small body, or while it waits for the response. */
+function hasClientLeft({ status, method, end = '' }: EndedRequest): boolean {
+  return status === 400 && method !== '<BADREQ>' && /^C[RH]/.test(end);
 }
 
 /** This runs for every request, and the pattern has already validated the fields. */

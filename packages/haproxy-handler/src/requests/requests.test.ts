@@ -35,6 +35,7 @@ it('a line is read in both of its forms, whatever the path has', () => {
 
 it.each([
   ['CHNN', -1],
+  ['CR--', -1],
   ['CDNN', 400],
   ['--NN', 400],
 ])('a logged 400 with the termination state %s has the status %i', (end, status) => {

@@ -49,7 +49,7 @@ it('a flood of long URLs takes little memory, and does not displace a busy one',
 });
 
 it('a notice is read whatever its path is, and no other line is one', () => {
-  const events = fc.constantFrom('delayed', 'unfinished', 'abandoned', '404');
+  const events = fc.constantFrom('delayed', 'unfinished', 'abandoned', 'abandoned-late', '404');
   fc.assert(
     fc.property(events, fc.stringMatching(/^\/[!-~]*$/), (event, path) => {
       expect(parseNoticeLine(`${event} s1 GET ${path}`)).toEqual({ event, node: 's1', method: 'GET', path });
@@ -74,4 +74,13 @@ it('requests that their clients abandon become unfinished, unless the URL respon
     { waiting: 0, slow: 2, unfinished: 2 },
     { waiting: 0, slow: 1, responses: 1 },
   ]);
+});
+
+it.each([
+  ['with', [ended('/', 400, 'CH--', 20_000)]],
+  ['without', []],
+])('an abandoned request stops waiting once, %s a log line that names its node', (_, logged) => {
+  const delayed = times(2, 'delayed s1 GET /');
+  expect(counted(...delayed, 'abandoned-late s1 GET /', ...logged)).toMatchObject([{ waiting: 1 }]);
+  expect(counted(...delayed, 'abandoned s1 GET /', ...logged, ended('/'))).toMatchObject([{ waiting: 1 }]);
 });

@@ -66,7 +66,8 @@ export class UrlResponseCounter {
     const entry = this.#entry(method, path);
     if (ms >= SLOW_MS) {
       entry.total.slow += 1;
-      entry.waiting = Math.max(0, entry.waiting - 1);
+      // If the client has left, a notice has ended the wait.
+      if (status >= 100) endWait(entry);
     }
     if (!isAbandoned(status, end)) count(entry, status, end.startsWith('SD') || end.startsWith('PD'));
   }
@@ -76,6 +77,7 @@ export class UrlResponseCounter {
     if (event === 'delayed') entry.waiting += 1;
     else if (event === 'unfinished') entry.total.unfinished += 1;
     else if (event === 'abandoned') addAbandoned(entry);
+    else if (event === 'abandoned-late') endWait(entry);
     else count(entry, 404, false);
   }
 
@@ -117,7 +119,12 @@ function isAbandoned(status: number, end: string): boolean {
   return (end[0] === 'C' || end[0] === 'c') && (status === 400 || (end[1] !== 'D' && end[1] !== 'L'));
 }
 
+function endWait(entry: Entry): void {
+  entry.waiting = Math.max(0, entry.waiting - 1);
+}
+
 function addAbandoned(entry: Entry): void {
+  endWait(entry);
   entry.abandoned ??= { requests: 0, unfinishedAt: performance.now() + UNFINISHED_MS - SLOW_MS };
   entry.abandoned.requests += 1;
 }

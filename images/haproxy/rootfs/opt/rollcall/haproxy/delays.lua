@@ -4,7 +4,10 @@ local hung_nodes = require('hung-nodes')
 
 local delays = {}
 
-local NOTICES = { { name = 'delayed', ms = 2000 }, { name = 'unfinished', ms = 15000 } }
+local NOTICES = {
+  { name = 'delayed', ms = 2000, if_abandoned = 'abandoned' },
+  { name = 'unfinished', ms = 15000, if_abandoned = 'abandoned-late' },
+}
 
 local function send(txn, event)
   -- Over HTTP/2, the URI is absolute.
@@ -23,9 +26,10 @@ local function report(txn)
   send(txn, notice.name)
 end
 
--- A client that leaves between the two notices aborts its request, which would hide a release that hangs.
+-- A client that leaves aborts its request. After a second hop, the log line then lacks the node.
 local function report_if_abandoned(txn)
-  if txn:get_var('txn.notices') == 1 and txn.res:input() == 0 and not txn.req:may_recv() then send(txn, 'abandoned') end
+  local last = NOTICES[txn:get_var('txn.notices') or 0]
+  if last and txn.res:input() == 0 and not txn.req:may_recv() then send(txn, last.if_abandoned) end
 end
 
 -- Extends hung_nodes.watch, which yields for as long as the request waits at its first node.
