@@ -91,6 +91,10 @@ export class TestReachability implements ReachabilityOfNodes {
 
   follow(): void {}
 
+  reportsBlockage(): boolean {
+    return false;
+  }
+
   of(node: string): Reachability {
     const why = this.unreachable.get(node);
     if (why !== undefined) return { state: 'unreachable', why };

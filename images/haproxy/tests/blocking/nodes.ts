@@ -46,8 +46,13 @@ export async function sendTo(ha: Balancer, node: string, target: string, method 
 
 /** Blocks a node's app with a GET. @returns a function that unblocks it, and resolves with the node that responded to the GET */
 export async function block(ha: Balancer, { name, container }: ClusterNode, service: string) {
+  const isBlocked = async () => (await container.readFile('/tmp/blocked')) !== undefined;
+  await until(
+    `${name} to respond`,
+    async () => !(await isBlocked()) && (await sendTo(ha, name, `${service}.test/`)) === name,
+  );
   const cause = sendTo(ha, name, `${service}.test/block`);
-  await until(`${name} to block`, async () => (await container.readFile('/tmp/blocked')) !== undefined);
+  await until(`${name} to block`, isBlocked);
   return async () => {
     await container.exec(['rm', '/tmp/blocked']);
     return await cause;

@@ -63,6 +63,16 @@ it('HAProxy has the servers of the members', async () => {
   ]);
 });
 
+it('keeps watching a node that reports a blocked app after it has failed its health check', async () => {
+  view = viewOf(backend('s1'), backend('s2'));
+  await reconciler.reconcile();
+  const follow = vi.spyOn(nodes, 'follow');
+  vi.spyOn(nodes, 'reportsBlockage').mockReturnValue(true);
+  view = viewOf(backend('s1', { state: 'starting' }), backend('s2'));
+  await reconciler.reconcile();
+  expect(follow.mock.lastCall).toMatchObject([[{ name: 's1', mode: 'maint' }, { name: 's2' }]]);
+});
+
 it('does nothing when nothing has changed', async () => {
   view = viewOf(backend('s1'));
   await reconciler.reconcile();

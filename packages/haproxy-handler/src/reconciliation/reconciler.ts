@@ -268,7 +268,7 @@ export class Reconciler {
     // This comes first, because a node that gossip has already reported as failed is no longer followed afterwards.
     const hung = unresponsive(previous, nodes);
     // A blocked app soon fails its health check, but its requests may still have to move.
-    const isBlocked = ({ name }: RegisteredServer) => nodes.of(name)?.state === 'blocked';
+    const isBlocked = ({ name }: RegisteredServer) => nodes.reportsBlockage(name);
     nodes.follow(
       registered.filter((server) => server.mode === 'ready' || inDeploy.has(server) || isBlocked(server)),
     );

@@ -73,6 +73,10 @@ export class Heartbeats {
     return this.#nodes.get(name)?.isHung ?? false;
   }
 
+  reportsBlockage(name: string): boolean {
+    return this.#nodes.get(name)?.reported !== undefined;
+  }
+
   blockageOf(name: string): Blockage | undefined {
     return this.#nodes.get(name)?.blockage;
   }

@@ -16,6 +16,8 @@ export interface ReachabilityOfNodes {
   follow(nodes: readonly FollowedNode[]): void;
   /** Undefined for a node that is not checked. */
   of(node: string): Reachability | undefined;
+  /** Whether a node reports a blocked app. Under load, `of` shows that only some seconds later. */
+  reportsBlockage(node: string): boolean;
 }
 
 export interface NodeConnectionsOptions {
@@ -70,6 +72,10 @@ export class NodeConnections implements ReachabilityOfNodes {
     return blockage
       ? { state: 'blocked', why: 'has an app that has stopped reading requests', blockage }
       : found;
+  }
+
+  reportsBlockage(node: string): boolean {
+    return this.#heartbeats.reportsBlockage(node);
   }
 
   /** The nodes whose heartbeats are watched, sorted. */
