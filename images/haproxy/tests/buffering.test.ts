@@ -118,7 +118,9 @@ describe('with buffering', () => {
 
   it('slow uploads and downloads occupy no worker of gunicorn', async () => {
     const uploads = [1, 2].map(() => stalledUpload(ha, 'shop.test/', 1e6));
-    const downloads = await Promise.all([1, 2].map(() => stalledDownload(ha, 'shop.test/download?60')));
+    const downloads = await Promise.all(
+      ['download', 'chunked'].map((path) => stalledDownload(ha, `shop.test/${path}?60`)),
+    );
     await untilStreams(ha, NGINX, 4);
     await untilStreams(ha, 'srv=shop1', 0);
     expect((await send(ha, 'shop.test/')).status).toBe(200);
@@ -145,6 +147,7 @@ describe('with buffering', () => {
     { 'content-type': 'text/event-stream; charset=utf-8' },
     { 'content-type': 'text/event-stream', 'content-length': 1_000 },
     { 'content-type': 'application/x-ndjson' },
+    { connection: 'close' },
     { 'x-accel-buffering': 'no', 'content-length': 1_000 },
   ])('a response with %j is a stream', async (headers) => {
     const { outgoing, response } = begin(ha, 'GET', 'streams.test/events', {

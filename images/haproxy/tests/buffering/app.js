@@ -5,7 +5,9 @@ createServer((request, response) => {
   if (request.url === '/echo') return void request.pipe(response);
   if (request.url === '/moved') return void response.writeHead(302, { 'transfer-encoding': 'chunked' }).end();
   if (request.url !== '/events') return void response.end();
-  response.writeHead(200, JSON.parse(request.headers['x-headers'])).write('data: first\n\n');
+  const headers = JSON.parse(request.headers['x-headers']);
+  if (headers.connection === 'close') response.removeHeader('transfer-encoding');
+  response.writeHead(200, headers).write('data: first\n\n');
 })
   .on('checkContinue', (_, response) => response.writeHead(401).end())
   .on('upgrade', (_, socket) => {

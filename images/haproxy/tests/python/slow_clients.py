@@ -4,9 +4,10 @@ import time
 
 def app(environ, start_response):
     path = environ["PATH_INFO"]
-    if path == "/download":
+    if path in ("/download", "/chunked"):
         megabytes = int(environ["QUERY_STRING"])
-        start_response("200 OK", [("Content-Length", str(megabytes * 10**6))])
+        length = [("Content-Length", str(megabytes * 10**6))]
+        start_response("200 OK", length if path == "/download" else [])
         return [bytes(10**6)] * megabytes
     if path == "/slow":
         time.sleep(3)
