@@ -92,5 +92,6 @@ export async function change(
 
 async function assess({ desired, risks }: Intent, context: DriverContext) {
   const plan = await checkedPlan(desired, context);
-  return { plan, risks: (await risks?.(plan)) ?? [] };
+  const toOthers = plan.steps.flatMap((step) => step.risks ?? []);
+  return { plan, risks: [...((await risks?.(plan)) ?? []), ...toOthers] };
 }

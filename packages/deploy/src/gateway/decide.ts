@@ -3,7 +3,7 @@ import { CliError } from '../model/errors.ts';
 import type { DesiredApp } from '../plan/desired.ts';
 import { requireShareable } from './limits.ts';
 import type { SharedPorts } from './observe.ts';
-import { type Conflict, findConflicts, rejectConflicts, withEntry } from './ownership.ts';
+import { type Conflict, findConflicts, findDefaulted, rejectConflicts, withEntry } from './ownership.ts';
 import type { GatewayState } from './read.ts';
 import { type HostTable, hostsIn } from './table.ts';
 
@@ -15,6 +15,8 @@ export interface Tables {
   readonly moved: readonly Conflict[];
   /** The hosts that have moved to another app, and stay there. */
   readonly lost: readonly Conflict[];
+  /** The hosts that another app's route `/` loses at once. */
+  readonly diverted: readonly Conflict[];
 }
 
 /** @throws CliError `HOST_TAKEN`, `PORT_TAKEN`, `IMAGE_UNFIT`, `USAGE` */
@@ -27,7 +29,8 @@ export function decideTables(shared: SharedPorts, { whole, takesHosts = [], prev
       advice: 'Add it to the route of a service first.',
     });
   const conflicts = findConflicts(before, entry, previewOf);
-  const moved = conflicts.filter(({ host }) => takesHosts.includes(host));
+  const defaulted = findDefaulted(before, { ...entry, hosts: except(entry.hosts, conflicts) });
+  const moved = [...conflicts, ...defaulted].filter(({ host }) => takesHosts.includes(host));
   const lost = conflicts.filter((each) => !moved.includes(each));
   // An app whose host has moved away can still be scaled, restarted and rolled back.
   const isMember = gateway.links.some(({ app }) => app === entry.name);
@@ -41,11 +44,12 @@ export function decideTables(shared: SharedPorts, { whole, takesHosts = [], prev
   return {
     during: withEntry(before, {
       ...entry,
-      hosts: [...hostsIn(before, entry.name), ...except(entry.hosts, conflicts)],
+      hosts: [...hostsIn(before, entry.name), ...except(entry.hosts, [...lost, ...moved])],
     }),
     after: withEntry(before, { ...entry, hosts: except(entry.hosts, lost) }),
     moved,
     lost,
+    diverted: defaulted.filter((each) => !moved.includes(each)),
   };
 }
 

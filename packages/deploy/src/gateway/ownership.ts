@@ -30,6 +30,15 @@ export function findConflicts({ apps }: HostTable, { name, hosts }: TableApp, pa
   });
 }
 
+/** Finds the hosts of an app that no entry matches, and that therefore reach another app's route `/`. */
+export function findDefaulted({ apps }: HostTable, { name, hosts }: TableApp): Conflict[] {
+  const owner = apps.find((app) => app.hosts.includes(DEFAULT_ROUTE))?.name ?? name;
+  const listed = new Set(apps.flatMap((app) => app.hosts));
+  return hosts
+    .filter((host) => owner !== name && !patternsFor(host).some((each) => listed.has(each)))
+    .map((host) => ({ host, owner, pattern: DEFAULT_ROUTE }));
+}
+
 /** The entries that match a host, in the gateway's order of precedence. */
 function patternsFor(host: string): string[] {
   const labels = host.split('.');

@@ -38,7 +38,7 @@ function lines(changes: Partial<SharedPorts>, desired: DesiredApp = { whole: 'de
 
 test.each<[string, Partial<SharedPorts>, string[]]>([
   ['nothing new', {}, []],
-  ['another host', wanting('new.test'), ['reserve hosts', 'release hosts']],
+  ['another host', wanting('new.test'), ['reserve hosts', 'divert hosts', 'release hosts']],
   ['a header limit', { entry: { ...entry, options: ['headers 64'] } }, ['update gateway']],
   ['a stopped holder', { openPorts: [80] }, ['start gateway']],
   ['a removed link', { gateway: { ...gateway, links: [] } }, ['start gateway']],
@@ -70,6 +70,23 @@ test('a host moves, and an old one is released, only after the services have cha
   const { during, after } = decideTables(shared, { whole: 'deploy', takesHosts: ['shop.test'] });
   expect(hostsIn(during, 'blog')).toEqual(['blog.test', 'new.test']);
   expect(after.apps.map(({ hosts }) => hosts)).toEqual([['/'], ['new.test', 'shop.test']]);
+});
+
+test("--take-host also defers a host that another app's route / serves", () => {
+  const changes = wanting('blog.test', 'new.test');
+  const desired = { whole: 'deploy', takesHosts: ['new.test'] } as const;
+  const { during, after } = decideTables({ ...settled, ...changes }, desired);
+  expect([during, after].map((each) => hostsIn(each, 'blog'))).toEqual([['blog.test'], changes.entry.hosts]);
+  expect(lines(changes, desired)).toEqual(['move the host new.test from the app "shop"']);
+});
+
+test("the oldest app's change of the PROXY protocol is a risk that names the others", () => {
+  const shop = { ...entry, name: 'shop', hosts: ['/', 'shop.test'], proxies: ['10.0.0.0/8'] };
+  const sharing = { published, shared: { ...settled, entry: shop }, former: [] };
+  const { steps } = planFor([], { whole: 'deploy' }, { cluster: 'shop', sharing });
+  expect(steps.flatMap(({ risks = [] }) => risks)).toEqual([
+    { kind: 'change', text: 'the PROXY protocol will also be required from 10.0.0.0/8 for blog' },
+  ]);
 });
 
 test('an app whose host has moved away can be scaled and rolled back, but does not get it back', () => {

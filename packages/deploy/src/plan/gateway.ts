@@ -9,6 +9,7 @@ import { conflictText, hostText, withoutApp } from '../gateway/ownership.ts';
 import type { GatewayState } from '../gateway/read.ts';
 import { type HostTable, hasApp, hostsIn, tablePorts } from '../gateway/table.ts';
 import { abbreviate } from '../model/message.ts';
+import type { Risk } from '../risks/risk.ts';
 import { type Change, otherChange } from './changes.ts';
 import type { Planning } from './planning.ts';
 import { call, type Step } from './steps.ts';
@@ -60,6 +61,7 @@ function planShared(shared: SharedPorts, planning: Planning, changesBalancers: b
   const first = [
     ...gatewayChanges(shared, tables),
     ...hostChanges('reserve', hostsOnlyIn(during, shared.gateway.table, name)),
+    ...diversions(tables),
     ...(desired.losesHttp3 && changesBalancers
       ? [otherChange('disable', 'HTTP/3', `apps cannot share UDP port ${https}`)]
       : []),
@@ -74,9 +76,23 @@ function planShared(shared: SharedPorts, planning: Planning, changesBalancers: b
     ),
   );
   return {
-    first: first.length > 0 ? [joining(first, planning)] : [],
+    first: first.length > 0 ? [{ ...joining(first, planning), risks: proxyRisks(shared, during) }] : [],
     last: [...(last.length > 0 ? [settling(last, planning)] : []), { operations: notices }],
   };
+}
+
+function diversions({ diverted }: Tables): Change[] {
+  const [first] = diverted;
+  if (!first) return [];
+  const hosts = `${abbreviate(diverted.map(({ host }) => host))} from the route / of "${first.owner}"`;
+  return [otherChange('divert', 'hosts', hosts, 'for a name that is in use, --take-host avoids a gap')];
+}
+
+function proxyRisks({ gateway: { table }, entry }: SharedPorts, next: HostTable): Risk[] {
+  const others = withoutApp(table, entry.name).apps.map(({ name }) => name);
+  if (others.length === 0 || isDeepStrictEqual(table.proxies, next.proxies)) return [];
+  const state = next.proxies.length > 0 ? `required from ${abbreviate(next.proxies)}` : 'turned off';
+  return [{ kind: 'change', text: `the PROXY protocol will also be ${state} for ${abbreviate(others)}` }];
 }
 
 function joining(changes: readonly Change[], { desired }: Planning): Step {

@@ -4,12 +4,15 @@ import type { StepContext } from '../execute/step-context.ts';
 import type { DesiredContainer, FoundContainer } from '../model/container.ts';
 import type { Text } from '../model/message.ts';
 import type { PlainExpectation } from '../readiness/plain.ts';
+import type { Risk } from '../risks/risk.ts';
 import type { Change } from './changes.ts';
 
 /** Operations that succeed or are rolled back together. */
 export interface Step {
   /** The lines of the printed plan that begin with this step. */
   readonly changes?: readonly Change[];
+  /** What it does to other apps, for the user to confirm. */
+  readonly risks?: readonly Risk[];
   readonly operations: readonly Operation[];
   /** Runs if an operation fails. It reverts only what was done. */
   readonly rollback?: {
