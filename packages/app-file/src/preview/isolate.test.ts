@@ -16,9 +16,10 @@ async function place(services: object, keys: object = {}, top: object = {}) {
     files: [],
     read: async () => ({ document }),
   } as unknown as Project;
-  const preview = { ...id, project, url: previewUrl(partial, id), substitutes: new Map() };
+  const preview = { ...id, project, url: previewUrl(partial, id), substitutes: new Map(), inherited: [] };
   const printed: unknown[] = [];
-  const placed = await placePreview(partial, document, preview, { print: (text) => printed.push(text) });
+  const print = (text: unknown) => printed.push(text);
+  const placed = await placePreview(partial, document, preview, { print, warn: print });
   return {
     ...placed,
     url: preview.url,
@@ -38,7 +39,7 @@ const bind = (source: string, target: string, read_only = false) => ({
 const domain = { https: true, preview: { Domain: ' *.Dev.Test ' } };
 
 it.each([
-  ['api.a.test/v1,a.test,*.a.test', {}, 'pr.api.a.test/v1,pr.a.test,*.pr.a.test', 'http://pr.a.test:8080'],
+  ['api.a.test/v1,a.test', {}, 'pr.api.a.test/v1,pr.a.test', 'http://pr.a.test:8080'],
   ['api.a.test/v1,a.test', domain, 'pr-api.dev.test/v1,pr.dev.test', 'https://pr.dev.test'],
   [
     '/,a.test,a.example',
@@ -46,6 +47,7 @@ it.each([
     'pr.dev.test,pr-a-test.dev.test,pr-a-example.dev.test',
     'https://pr.dev.test',
   ],
+  ['*.a.test', domain, '*.pr.dev.test', 'https://pr.dev.test'],
   ['/', {}, 'pr.shop.localhost', 'http://pr.shop.localhost:8080'],
   ['tcp:5432', {}, undefined, ''],
 ])('derives the routes of %s with %j', async (route, keys, routes, url) => {
@@ -53,9 +55,12 @@ it.each([
   expect([placed.spec?.routes?.join(), placed.url, placed.places]).toEqual([routes, url, []]);
 });
 
-it.each(['/', '192.0.2.1', 'a.test,pr.a.test'])('needs a domain for %s on a server', async (route) => {
-  expect((await place(routed(route), { host: 'server' })).places).toEqual(['preview.domain']);
-});
+it.each(['/', '192.0.2.1', '*.a.test', 'a.test,pr.a.test'])(
+  'needs a domain for %s on a server',
+  async (route) => {
+    expect((await place(routed(route), { host: 'server' })).places).toEqual(['preview.domain']);
+  },
+);
 
 it('omits what leads to production or holds its keys, and reports it', async () => {
   const { app, printed } = await place(routed('a.test', { 'redirect-host': 'www' }), {
@@ -109,6 +114,7 @@ it("keeps a network's aliases and isolation, but not its name or addresses", asy
 
 it.each([
   [{ network_mode: 'host' }, ['tool.network_mode']],
+  [{ privileged: true, devices: ['/dev/sdb'] }, ['tool.privileged', 'tool.devices']],
   [{ network_mode: 'shop' }, ['tool.network_mode']],
   [{ pid: 'container:shop-db', volumes_from: ['container:shop-db:ro'] }, ['tool.pid', 'tool.volumes_from']],
   [{ network_mode: 'service:db', volumes_from: ['db'] }, []],
@@ -128,4 +134,11 @@ it('runs a scheduled job only on request', async () => {
   const { spec, printed } = await place({ report: { image: 'web', 'x-rollcall': { schedule: '@daily' } } });
   expect(spec?.env['ROLLCALL_SCHEDULE']).toBe('manual');
   expect(printed).toContain('the schedule of report');
+});
+
+it("requires a mount of its own for a balancer's file", async () => {
+  const preview = { 'balancer-volume': '/srv/ca:/ca:ro' };
+  const keys = { ...preview, 'balancer-env': { ROLLCALL_ACME_CA_FILE: '/ca/root.pem' } };
+  expect((await place(routed('a.test'), keys)).places).toEqual(['balancer-env.ROLLCALL_ACME_CA_FILE']);
+  expect((await place(routed('a.test'), { ...keys, preview })).places).toEqual([]);
 });

@@ -1,10 +1,19 @@
 /** Turns an app into its preview. */
-import { hasSchedule, jobVariables, PREVIEW_LABEL, type Progress } from '@rollcall/deploy';
+import {
+  hasSchedule,
+  isBelow,
+  jobVariables,
+  mountPath,
+  PREVIEW_LABEL,
+  type Progress,
+  volumeTarget,
+} from '@rollcall/deploy';
 import { driverKeys } from '@rollcall/drivers';
 import { type Route, tcpPortOf } from '@rollcall/membership';
 import { MANUAL } from '@rollcall/schedule';
 import type { App, AppService } from '../file/app.ts';
 import { type ClusterExtension, EXTENSION } from '../file/extension.ts';
+import type { Problem } from '../file/problems.ts';
 import { type PlacedMounts, placeMounts } from '../mounts/place.ts';
 import { configSource, withSubstitutes } from './config-files.ts';
 import { withOwnData } from './data.ts';
@@ -29,7 +38,7 @@ export async function placePreview(
   app: App,
   document: unknown,
   preview: Preview,
-  progress: Pick<Progress, 'print'>,
+  progress: Pick<Progress, 'print' | 'warn'>,
 ): Promise<PlacedMounts> {
   // On a local engine too, only the file can tell data from configuration.
   const placed = await placeMounts(app, document, preview.project, true, (path) =>
@@ -42,7 +51,13 @@ export async function placePreview(
     ...placed.problems.filter(({ path }) => !unusedKeys.includes(path.join('.'))),
     ...derived.problems,
     ...outsideReferences(document),
+    ...unmountedFiles(app.cluster),
   ];
+  for (const name of preview.inherited) {
+    progress.warn(
+      `the preview's services get production's value of ${name}. For an address, use PREVIEW_HOST or PREVIEW_URL instead.`,
+    );
+  }
   const omitted = [...omissions(app), ...own.omitted];
   if (omitted.length > 0 && problems.length === 0)
     progress.print(`The preview runs without:\n${omitted.map((each) => `  ${each}\n`).join('')}`);
@@ -63,6 +78,19 @@ export async function placePreview(
 export function previewExpiry({ cluster }: App): number | null {
   const { expire = DEFAULT_LIFETIME_MS } = cluster.preview ?? {};
   return expire === null ? null : Date.now() + expire;
+}
+
+/** The balancers would not start without a file that one of their variables names. */
+function unmountedFiles(keys: ClusterExtension): Problem[] {
+  const own = clusterKeys(keys);
+  const mounts = ({ 'balancer-volume': volumes = [] }: ClusterExtension, path: string) =>
+    volumes.some((volume) => isBelow(`${path}/`, mountPath(volumeTarget(volume))));
+  return Object.entries(own['balancer-env'] ?? {})
+    .filter(([, path]) => mounts(keys, path) && !mounts(own, path))
+    .map(([name]) => ({
+      path: [EXTENSION, 'balancer-env', name],
+      reason: `names a file that only production mounts: add it to ${EXTENSION}.preview.balancer-volume`,
+    }));
 }
 
 function omissions({ services, cluster }: App): string[] {

@@ -31,11 +31,11 @@ export function outsideReferences(document: unknown): Problem[] {
     'would give a preview access to production. Remove it in an override file, or leave the service out with a profile';
   return Object.keys(services).flatMap((service) => {
     const { definition } = resolveReferences(service, services);
-    return ['network_mode', 'pid', 'ipc', 'volumes_from']
+    return ['network_mode', 'pid', 'ipc', 'volumes_from', 'privileged', 'devices']
       .filter((key) =>
         [definition[key] ?? []]
           .flat()
-          .some((value) => !/^(service:.+|none|private|shareable)$/.test(String(value))),
+          .some((value) => !/^(service:.+|none|private|shareable|false)$/.test(String(value))),
       )
       .map((key) => ({ path: ['services', service, key], reason }));
   });

@@ -12,12 +12,14 @@ import { type ComposeFile, readComposeFile } from '../find-files.ts';
 import { readDocument } from '../read-app.ts';
 import { ownVariables, PREVIEW_ENV_FILE, placementProject, readEnvFile, unset } from './env-file.ts';
 import { previewUrl } from './routes.ts';
-import { hiddenVariables, placementVariables } from './variables.ts';
+import { hiddenVariables, placementVariables, serviceVariables } from './variables.ts';
 
 export interface Preview extends PreviewId {
   readonly project: Project;
   /** Empty for an app without HTTP routes. */
   readonly url: string;
+  /** The variables with production's values that services use, too. */
+  readonly inherited: readonly string[];
   /** Maps production's env files and secrets to the preview's, by absolute path. */
   readonly substitutes: ReadonlyMap<string, string>;
 }
@@ -60,10 +62,11 @@ async function openPreview(production: Project, id: PreviewId, override: string)
       reason: `is for production. Create ${PREVIEW_ENV_FILE}, which replaces it in a preview`,
     })),
   ]);
-  const variables = {
-    ...unset(hiddenVariables(documents, envFile?.text ?? '')),
-    ...(await placement.variables(placementVariables(documents))),
-  };
+  const placing = await placement.variables(placementVariables(documents));
+  const variables = { ...unset(hiddenVariables(documents, envFile?.text ?? '')), ...placing };
+  const inherited = serviceVariables(documents, envFile?.text ?? '').filter(
+    (name) => name in placing && !(name in ownVariables(id.name)),
+  );
   const open = (url?: string) =>
     production.variant({
       envFiles: envFile ? [envFile.path] : [],
@@ -82,20 +85,26 @@ async function openPreview(production: Project, id: PreviewId, override: string)
   const replaced = [
     join(production.directory, '.env'),
     ...production.envFiles,
-    ...envFiles.map(({ path }) => path),
+    ...(await pathsIn(production, envFiles)),
   ];
+  const secrets = documents.flatMap((each) => filesIn(each, 'secrets'));
   const substitutes = new Map([
-    ...filesIn(document, 'secrets').map(({ file }) => [file, `${file}.preview`] as const),
+    ...[...(await pathsIn(production, secrets)), ...filesIn(document, 'secrets').map(({ file }) => file)].map(
+      (file) => [file, `${file}.preview`] as const,
+    ),
     ...replaced.map((file) => [file, ownEnvFile] as const),
   ]);
   await writeFile(override, text + fileOverrides(document, substitutes));
   const url = previewUrl(compileApp(document).partial, id);
-  return { ...id, project: await open(url), url, substitutes };
+  return { ...id, project: await open(url), url, substitutes, inherited };
+}
+
+function lacksVariable(error: unknown): error is CliError {
+  return error instanceof CliError && error.advice.some((line) => line.includes('required variable'));
 }
 
 function explainMissingVariable(error: unknown): never {
-  if (!(error instanceof CliError && error.advice.some((line) => line.includes('required variable'))))
-    throw error;
+  if (!lacksVariable(error)) throw error;
   throw error.withAdvice(
     `A preview reads its variables from ${PREVIEW_ENV_FILE}. To pass one on from the shell, add NAME=$NAME there.`,
   );
@@ -112,21 +121,35 @@ async function readWritten(project: Project) {
   const read = async (path: string) => parse(await readComposeFile(path));
   const fill = async (text: string) =>
     text.includes('$') ? (await project.interpolate({ text })).text : text;
-  const envFiles: { service: string; path: string }[] = [];
+  const envFiles: { service: string; file: string; directory: string }[] = [];
   for (const file of project.files.map(parse)) {
     for (const service of Object.keys(mappingAt(file.content['services']))) {
       for (const { path, definition } of await serviceLayers(service, file, read, fill)) {
         const directory = path === file.path ? project.directory : dirname(path);
         const paths = [definition['env_file'] ?? []]
           .flat()
-          .map((each) => fill(String(mappingAt(each)['path'] ?? each)));
-        envFiles.push(
-          ...(await Promise.all(paths)).map((each) => ({ service, path: resolve(directory, each) })),
-        );
+          .map((each) => String(mappingAt(each)['path'] ?? each));
+        envFiles.push(...paths.map((each) => ({ service, file: each, directory })));
       }
     }
   }
   return { documents, envFiles };
+}
+
+/** Resolves written paths. It omits one that requires a variable which this machine lacks. */
+async function pathsIn(
+  project: Project,
+  written: readonly { file: string; directory?: string }[],
+): Promise<string[]> {
+  const paths = written.map(async ({ file, directory = project.directory }) => {
+    try {
+      return [resolve(directory, file.includes('$') ? (await project.interpolate({ file })).file : file)];
+    } catch (error) {
+      if (lacksVariable(error)) return [];
+      throw error;
+    }
+  });
+  return (await Promise.all(paths)).flat();
 }
 
 function filesIn(document: unknown, section: string): { key: string; file: string }[] {

@@ -33,6 +33,8 @@ export function previewRoutes(app: App, id: PreviewId): { routes: Map<Route, Rou
   for (const { route, wildcard, host, path } of originals) {
     const own = domain ? `${id.name}${distinction(host, hosts)}.${domain}` : `${id.name}.${host}`;
     const derived = parseRoute(`${wildcard}${own}${path}`);
+    const isCovered = !domain && originals.some((each) => each.wildcard && own.endsWith(`.${each.host}`));
+    if (isCovered) return rejected(`is missing, and production's wildcard already serves ${own}`);
     if (!derived || hosts.includes(own)) {
       const why = derived ? 'belongs to production' : 'is too long';
       return rejected(`or the preview's name has to change, because the host name ${own} ${why}`);

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { hiddenVariables, placementVariables } from './variables.ts';
+import { hiddenVariables, placementVariables, serviceVariables } from './variables.ts';
 
 it('inherits only the variables that place the app', () => {
   const document = {
@@ -38,4 +38,9 @@ it('hides a variable in every form in which a file can use it', () => {
         expect(hiddenVariables([{ environment }], '')).toContain(name);
     }),
   );
+});
+
+it('finds the variables that reach a service from outside the env file', () => {
+  const web = { command: `serve $DOMAIN $MODE \${PREVIEW_HOST:-$ROUTE}`, 'x-rollcall': { route: '$ROUTE' } };
+  expect(serviceVariables([{ services: { web } }], 'MODE=test')).toEqual(['DOMAIN']);
 });

@@ -1,5 +1,5 @@
 /** Decides which of production's variables a preview sees. */
-import { extensionOf } from '../file/extension.ts';
+import { EXTENSION, extensionOf } from '../file/extension.ts';
 import { type Mapping, mappingAt } from '../file/values.ts';
 
 /** Compose, ssh and the builder need these themselves. */
@@ -43,6 +43,18 @@ export function hiddenVariables(documents: readonly Mapping[], envFile: string):
   }
   const used = [...referencesIn(text), ...bare].filter((name) => !passed.has(name));
   return [...new Set([...used, ...assigned])].filter((name) => !TOOL_VARIABLE.test(name));
+}
+
+/** The variables that services use outside their `x-rollcall`, and that the preview's env file does not set. */
+export function serviceVariables(documents: readonly Mapping[], envFile: string): string[] {
+  const services = documents.map((document) => document['services']);
+  const text = JSON.stringify({ services }, (key, value) =>
+    key.toLowerCase() === EXTENSION ? undefined : value,
+  );
+  const assigned = hiddenVariables([], envFile);
+  // The default of a preview's own variable only applies in production.
+  const used = text.replace(/\$\{PREVIEW_(HOST|URL):?-[^}"\\]*/g, '');
+  return hiddenVariables([JSON.parse(used)], envFile).filter((name) => !assigned.includes(name));
 }
 
 function referencesIn(text: string): string[] {
