@@ -284,7 +284,8 @@ static void require_startable(void) {
   const char *init_system = app_that_needs_pid_1();
   if (!init_system) return;
   say("This image starts %s, which must be PID 1. In a node, Rollcall is PID 1.", init_system);
-  say("Start the original image with `docker run`, then add it with `rollcall add CONTAINER --port PORT`.");
+  say("In an app file, set `plain: true` under the service's x-rollcall.");
+  say("Or start the original image with `docker run`, then add it with `rollcall add CONTAINER --port PORT`.");
   say("Or start the app without %s: `rollcall up --entrypoint PROGRAM -- ARGUMENTS`.", init_system);
   exit(BAD_CONFIGURATION);
 }
