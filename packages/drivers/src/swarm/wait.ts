@@ -1,4 +1,4 @@
-import { CheckPace, CliError, clusterContainers, logExcerpt, poll, stopSeconds } from '@rollcall/deploy';
+import { CheckPace, CliError, clusterContainers, logExcerpt, poll } from '@rollcall/deploy';
 import { isPortTaken } from '../docker/engine-error.ts';
 import type { ServiceContext } from './context.ts';
 import { convergenceOf } from './convergence.ts';
@@ -14,7 +14,6 @@ import {
   TITLE_LABEL,
   taskStatus,
 } from './engine/tasks.ts';
-import { nodeSpec } from './services.ts';
 
 const POLL_MS = 200;
 /** In addition to the tasks' stop timeout. It covers the time that Swarm takes to notice a host that is down. */
@@ -103,8 +102,16 @@ export async function removeServices(names: readonly string[], context: ServiceC
   for (const task of tasksIn(before).filter(isNode)) progress.done(nodeName(task), 'stopped and removed');
 }
 
+/** Swarm's default for `StopGracePeriod`. */
+const DEFAULT_GRACE_NS = 10e9;
+
 function stopTimeoutMs(specs: readonly ServiceSpec[]): number {
-  return Math.max(0, ...specs.map((spec) => stopSeconds(nodeSpec(spec)?.env ?? {}) * 1000));
+  return Math.max(
+    0,
+    ...specs.map(
+      ({ TaskTemplate }) => (TaskTemplate.ContainerSpec.StopGracePeriod ?? DEFAULT_GRACE_NS) / 1e6,
+    ),
+  );
 }
 
 const isNode = ({ Spec }: Task) => labelOf(Spec, PREFIX_LABEL) !== undefined;

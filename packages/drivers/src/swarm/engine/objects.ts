@@ -19,6 +19,8 @@ export interface TaskTemplate {
     readonly Env?: readonly string[];
     readonly Healthcheck?: { readonly Test: readonly string[]; readonly Timeout?: number };
     readonly Secrets?: readonly SecretReference[];
+    /** In nanoseconds. */
+    readonly StopGracePeriod?: number;
     readonly [option: string]: unknown;
   };
   readonly Placement?: { readonly Constraints?: readonly string[] };

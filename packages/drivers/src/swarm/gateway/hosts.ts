@@ -17,7 +17,7 @@ import { SwarmApi, type SwarmState } from '../engine/api.ts';
 import { SwarmEngine } from '../engine/swarm-engine.ts';
 import { presentTasks } from '../engine/tasks.ts';
 import { catchUp, newHosts } from '../hosts.ts';
-import { MANAGER_LABEL, memberLabel } from '../model.ts';
+import { isActive, MANAGER_LABEL, memberLabel } from '../model.ts';
 import { untilConverged } from '../wait.ts';
 import { gatewayCluster } from './services.ts';
 
@@ -49,8 +49,9 @@ export async function admitToGateway({ site, links }: FoundGateway, app: Service
   const { name, engine, progress } = context;
   const before = await engine.state();
   const added = newHosts(before.hosts).filter(({ clusters }) => clusters.includes(app.name));
+  // A member may have been paused during an upgrade.
+  await catchUp([...before.hosts.filter(isActive), ...added], before, context);
   if (added.length === 0) return;
-  await catchUp(added, before, context);
   for (const host of added) await engine.api.labelHost(host, memberLabel(name), true);
   await untilConverged(
     before.services.map(({ Spec }) => Spec),
