@@ -301,3 +301,14 @@ describe('with buffering', () => {
     expect([await small(), await download(), await stopped]).toEqual(['100', 60e6, 0]);
   });
 });
+
+it('a buffering balancer whose handler is down still stops by itself', async () => {
+  const env = { ROLLCALL_DRAIN_SECONDS: '1', ROLLCALL_STOP_SECONDS: '1', ROLLCALL_JOIN: 'plain' };
+  ha = await cluster.balancer('last', { env, tmpfs: { [BUFFERS]: 'mode=1777,size=200m' } });
+  await untilBuffering();
+  stalledUpload(ha, 'shop.test/', 100);
+  await untilStreams(ha, 'fe=clients', 1);
+  await ha.container.exec(['s6-svc', '-wD', '-Ok', '/run/rollcall/scandir/handler']);
+  // The engine's timeout would cause 137.
+  expect(await ha.container.stop()).toBe(70);
+});

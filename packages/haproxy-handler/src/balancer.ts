@@ -153,12 +153,11 @@ export class Balancer implements RunningRole {
 
   /** Stops HAProxy: it accepts no new connections, and completes the requests in flight within the budget. */
   async drain(budget: DrainBudget): Promise<void> {
-    const { context, haproxy, configuration, lock, idleClientsMs } = this.#options;
+    const { context, haproxy, configuration, lock, buffering, idleClientsMs } = this.#options;
     configuration.file.mayReload = false;
     clearTimeout(this.#nextPoll);
     const { services, log } = context;
-    await this.#options.buffering?.drain(budget);
-    await stopHaproxy({ services, log, haproxy, lock, idleClientsMs }, budget);
+    await stopHaproxy({ services, log, haproxy, lock, buffering, idleClientsMs }, budget);
   }
 
   async undrain(): Promise<void> {

@@ -35,7 +35,12 @@ ${EXIT_IF_DOWN}`;
 ifelse -n { s6-svok . } { exit 0 }
 ${EXIT_IF_STARTED}${limitLines(stop.overtimeMs)}
 ${EXIT_IF_DOWN}${EXIT_IF_STARTED}${killLines(name, 'its stop timeout')}`;
-  return { 'data/stop': `${asking}exit 0\n`, 'data/overtime': overtime };
+  // Whoever deferred the signal may have crashed before sending it.
+  const lateSignal =
+    stop.deferredBy === undefined
+      ? ''
+      : `foreground { if -n { eltest -e down } if { eltest -e ${word(stop.deferredBy)} } s6-svc -D . }\n`;
+  return { 'data/stop': `${asking}${lateSignal}exit 0\n`, 'data/overtime': overtime };
 }
 
 const EXIT_IF_DOWN = `ifelse { redirfd -w 2 /dev/null s6-svwait -D -t \${limit} . } { exit 0 }

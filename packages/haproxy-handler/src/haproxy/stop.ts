@@ -12,17 +12,20 @@ export interface StopOptions extends Pick<Context<unknown>, 'services' | 'log'> 
   readonly haproxy: LoadBalancer;
   /** Held while HAProxy reloads. */
   readonly lock: Lock;
+  readonly buffering?: { drain(budget: DrainBudget): Promise<void> } | undefined;
   readonly idleClientsMs?: number | undefined;
 }
 
 /** Stops HAProxy: it accepts no new connections, and completes the requests in flight within the budget. */
 export async function stopHaproxy(
-  { services, log, haproxy, lock, idleClientsMs }: StopOptions,
-  { signal, deadline }: DrainBudget,
+  { services, log, haproxy, lock, buffering, idleClientsMs }: StopOptions,
+  budget: DrainBudget,
 ): Promise<void> {
+  const { signal, deadline } = budget;
   const over = signal.aborted ? Promise.resolve() : once(signal, 'abort');
   // A running reload would start a process that accepts connections.
   await Promise.race([lock.run(async () => undefined), over]);
+  await buffering?.drain(budget);
   let isDown = false;
   const down = services.down('haproxy').finally(() => {
     isDown = true;
