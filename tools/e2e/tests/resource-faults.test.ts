@@ -10,7 +10,7 @@ const DIRECTORIES = ['/nodes', '/usr/local/etc/haproxy'];
 const running = clusterOf('resource-faults', async (cluster) => {
   const small = Object.fromEntries(DIRECTORIES.map((directory) => [directory, 'mode=1777,size=256k']));
   const [ha, s1, s2] = await Promise.all([
-    // The least that HAProxy starts with is 251.
+    // This is the lowest supported limit.
     cluster.balancer('ha', {
       tmpfs: small,
       ulimits: { nofile: 256 },

@@ -75,6 +75,8 @@ export interface ConfigurationValues {
   readonly webPort?: number;
   /** Whether the limit of open files leaves room for the pipes that splicing needs. Default true. */
   readonly splice?: boolean;
+  /** The global `maxconn`. Default 0, which leaves it to HAProxy. */
+  readonly maxConnections?: number;
 }
 
 /** The values that are constant while a balancer runs. */
@@ -292,6 +294,7 @@ function templateValues(
     clientCaFile: '',
     sticky: true,
     splice: true,
+    maxConnections: 0,
     abortOnClose: true,
     uploadWindowBytes: DEFAULT_UPLOAD_WINDOW_KB * 1024,
     webPort: WEB_PORT,

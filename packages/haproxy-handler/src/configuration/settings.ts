@@ -1,6 +1,6 @@
 import { settings } from '@rollcall/handler';
 import type { Log } from '@rollcall/membership';
-import { canListenOnIpv6, canSplice } from '../haproxy/start-problems.ts';
+import { canListenOnIpv6, canSplice, maxConnections } from '../haproxy/start-problems.ts';
 import { CLIENT_CA_FILE } from '../paths.ts';
 import { PUBLIC_WEB_PORT } from '../ports.ts';
 import { servesNames } from '../routes/service-names.ts';
@@ -42,6 +42,7 @@ export async function configurationSettings(
     hardStopSeconds: hardStopSeconds === 0 ? 0 : Math.max(hardStopSeconds, drainSeconds),
     ipv6: await canListenOnIpv6(),
     splice: await canSplice(),
+    maxConnections: await maxConnections(),
     trustedProxies,
     proxyProtocol: proxyProtocol === 'on',
     trustForwardedHost: config.trustForwardedHost === 'on',

@@ -4,8 +4,11 @@ import { BalancerError } from '../errors.ts';
 
 const LIMITS_FILE = '/proc/self/limits';
 
-/** The built-in template needs two file descriptors for each of 100 connections, plus HAProxy's own. */
 const OPEN_FILES_MIN = 256;
+/** For HAProxy's listeners, checks and threads. Each connection takes two more. */
+const OWN_FILES = 96;
+/** HAProxy derives `maxconn` from the limit, but exits rather than choose less than this. */
+const LEAST_AUTOMATIC_MAXCONN = 100;
 
 /** The built-in template's pipes use 512 file descriptors. Below this limit, connections need them. */
 const OPEN_FILES_FOR_SPLICING = 4_096;
@@ -16,6 +19,13 @@ async function openFilesLimit(limits: string): Promise<number> {
 
 export async function canSplice(): Promise<boolean> {
   return (await openFilesLimit(LIMITS_FILE)) >= OPEN_FILES_FOR_SPLICING;
+}
+
+/** The `maxconn` that fits a very low limit of open files; 0 if HAProxy can choose one. */
+export async function maxConnections(): Promise<number> {
+  const limit = Math.max(await openFilesLimit(LIMITS_FILE), OPEN_FILES_MIN);
+  const fitting = Math.floor((limit - OWN_FILES) / 2);
+  return fitting < LEAST_AUTOMATIC_MAXCONN ? fitting : 0;
 }
 
 /** The error when the container's limit of open files is too low for HAProxy; undefined when it is high enough. */
