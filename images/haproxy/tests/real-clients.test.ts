@@ -208,7 +208,7 @@ describe('a client that leaves', () => {
   });
 });
 
-it.each(['X25519:P-256', 'X25519MLKEM768:X25519', 'P-256:X25519'])(
+it.each(['X25519:P-256', 'X25519MLKEM768:X25519', 'P-256:X25519', 'P-384:X25519'])(
   'a TLS handshake with %s takes one round trip',
   async (groups) => {
     const messages = await shell(
