@@ -226,7 +226,7 @@ test('an override file in COMPOSE_FILE is merged key by key, also from a subdire
   await write('.env', `${dotEnv}COMPOSE_FILE=docker-compose.yml:staging.yaml\nDOMAIN=staging.test\n`);
   // The base file's port for the stats page is inherited, and production has it.
   const output = await run('cd src && rollcall deploy --dry-run');
-  expect(output).toMatch(new RegExp(`in use by the container rollcall.port.${name}.\\d+ \\[PORT_TAKEN\\]`));
+  expect(output).toContain(`in use by the app "${name}" [PORT_TAKEN]`);
   await write('staging.yaml', 'x-rollcall: { host: $SERVER }');
   expect(await run('cd src && rollcall down')).toContain('x-rollcall.host needs the variable SERVER');
   await write('.env', dotEnv);

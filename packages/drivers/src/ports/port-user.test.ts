@@ -64,7 +64,7 @@ describe('who holds a port', () => {
   it('not the cluster itself', async () => {
     const own = [container('127.0.0.1', 8080, 'rollcall')];
     expect(await portUser({ isLocal: true }, own, 'rollcall')('127.0.0.1', 8080)).toBeUndefined();
-    expect(await portUser({ isLocal: true }, own, 'blue')('127.0.0.1', 8080)).toBe('the container other');
+    expect(await portUser({ isLocal: true }, own, 'blue')('127.0.0.1', 8080)).toBe('the app "rollcall"');
   });
 
   it('another program, when the engine is on this machine', async () => {

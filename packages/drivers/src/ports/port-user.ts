@@ -32,7 +32,9 @@ export function portUser(
     const user = all.find(({ published }) =>
       published.some((each) => each.port === port && addressesOverlap(each.bind, address)),
     );
-    if (user) return user.labels[CLUSTER_LABEL] === cluster ? undefined : `the container ${user.name}`;
+    const app = user?.labels[CLUSTER_LABEL];
+    if (app === cluster) return undefined;
+    if (user) return app ? `the app "${app}"` : `the container ${user.name}`;
     if (!isLocal || (await canListen(address, port))) return undefined;
     const own = clusterContainers(cluster, all).filter(({ spec }) => holds(spec?.published, address, port));
     // An interrupted command may have just started it. If another program has the port, the engine reports that.
