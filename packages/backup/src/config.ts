@@ -1,0 +1,48 @@
+/** What a backup node is given: one JSON document, and mounts at fixed paths. */
+import * as v from 'valibot';
+
+export const CONFIG_FILE = '/run/secrets/rollcall-backup';
+/** A volume for the lineage and restic's cache. It must last as long as the service's data. */
+export const STATE_DIRECTORY = '/rollcall/state';
+/** A mount that the service has at `/data` is at `/rollcall/files/data`. */
+export const FILES_DIRECTORY = '/rollcall/files';
+/** The mount of a repository that is a directory on the server. */
+export const REPOSITORY_DIRECTORY = '/rollcall/repository';
+
+const text = v.pipe(v.string(), v.nonEmpty());
+/** restic splits tags at commas. */
+const name = v.pipe(v.string(), v.regex(/^[\w.-]+$/));
+const count = v.exactOptional(v.pipe(v.number(), v.integer(), v.minValue(0)));
+/** A string runs in a shell. */
+const command = v.union([text, v.pipe(v.array(v.string()), v.nonEmpty())]);
+
+const repositorySchema = v.object({
+  /** As restic takes it. An absolute path is mounted at `REPOSITORY_DIRECTORY`. */
+  location: text,
+  password: text,
+  environment: v.exactOptional(v.record(v.string(), v.string())),
+  /** These three are contents, not paths. */
+  sshKey: v.exactOptional(text),
+  knownHosts: v.exactOptional(text),
+  ca: v.exactOptional(text),
+});
+
+const sourceSchema = v.variant('kind', [
+  v.object({ kind: v.picklist(['postgres', 'mysql']), host: text, port: v.exactOptional(v.number()) }),
+  v.object({ kind: v.picklist(['volumes', 'sqlite']) }),
+  v.object({ kind: v.literal('custom'), dump: command, restore: command }),
+]);
+
+export const configSchema = v.object({
+  app: name,
+  service: name,
+  repository: repositorySchema,
+  /** Without a count above zero, every snapshot is kept. */
+  keep: v.object({ last: count, hourly: count, daily: count, weekly: count, monthly: count, yearly: count }),
+  source: sourceSchema,
+});
+
+export type BackupConfig = v.InferOutput<typeof configSchema>;
+export type RepositoryConfig = BackupConfig['repository'];
+export type Source = BackupConfig['source'];
+export type Keep = BackupConfig['keep'];

@@ -1,0 +1,33 @@
+/** Each code's cause is a fixed text, so it can appear in a status or a notification without exposing a secret. */
+export const BACKUP_ERRORS = {
+  BAD_CONFIG: 'the backup settings are invalid',
+  WRONG_PASSWORD: 'the password does not open the repository',
+  UNREACHABLE: 'the repository is unreachable',
+  ACCESS_DENIED: 'the repository denies access',
+  UNTRUSTED: "the repository's certificate or host key is not trusted",
+  NO_REPOSITORY: 'the repository does not exist',
+  LOCKED: 'the repository is locked',
+  NO_SPACE: 'a disk is full',
+  NO_SNAPSHOT: 'the snapshot does not exist',
+  DUMP_FAILED: 'the dump failed',
+  INCOMPLETE: 'some files could not be read',
+  LOAD_FAILED: 'the snapshot could not be loaded',
+  FOREIGN_HISTORY: 'the latest snapshot is from another server, or of data that this server no longer has',
+  BECAME_EMPTY: 'the service has become empty since its latest snapshot',
+  RETENTION_FAILED: 'the snapshot was saved, but old ones could not be removed',
+  INTERRUPTED: 'it was stopped',
+  FAILED: 'an unexpected error occurred',
+} as const;
+
+export type BackupErrorCode = keyof typeof BACKUP_ERRORS;
+
+export class BackupError extends Error {
+  readonly code: BackupErrorCode;
+
+  /** @param detail such as a program's output */
+  constructor(code: BackupErrorCode, detail?: string) {
+    super(detail ? `${BACKUP_ERRORS[code]}: ${detail}` : BACKUP_ERRORS[code]);
+    this.name = 'BackupError';
+    this.code = code;
+  }
+}

@@ -1,0 +1,19 @@
+export {
+  type BackupConfig,
+  CONFIG_FILE,
+  FILES_DIRECTORY,
+  type Keep,
+  REPOSITORY_DIRECTORY,
+  type RepositoryConfig,
+  type Source,
+  STATE_DIRECTORY,
+} from './config.ts';
+export { BACKUP_ERRORS, type BackupErrorCode } from './errors.ts';
+export {
+  type Outcome,
+  parseOutcome,
+  type Reason,
+  type Result,
+  type Snapshot,
+  type Subcommand,
+} from './results.ts';
