@@ -4,10 +4,12 @@ import { createHash, randomBytes } from 'node:crypto';
 import { posix } from 'node:path';
 import {
   all,
+  CERTIFICATE_STORE,
   collectSecrets,
   type Environment,
   healthOverride,
   KEY_FILE,
+  liveBalancers,
   type Spec,
   secretAccess,
   secretPath,
@@ -22,6 +24,7 @@ import { taskCopies } from './mounted-files.ts';
 
 export const HTTPS_SECRET = 'https-secret';
 const HTTPS_SECRET_VARIABLE = 'ROLLCALL_HTTPS_SECRET';
+const HTTPS_SECRET_FILE = secretPath(`rollcall-${HTTPS_SECRET}`);
 
 /** The stored values that last as long as the cluster. */
 export const PERMANENT_KEYS = [GOSSIP_KEY, HTTPS_SECRET, CONTROL_KEY, SETTINGS_KEY];
@@ -66,10 +69,9 @@ export async function taskSecrets(
   const controlKey = await store.readOrCreate(CONTROL_KEY, generateControlKey);
   const env: Record<string, string> = { X_ROLLCALL_CONTROL_KEY: publicControlKey(controlKey) };
   if (needsHttpsSecret(spec)) {
-    const path = secretPath(`rollcall-${HTTPS_SECRET}`);
     const content = await store.readOrCreate(HTTPS_SECRET, () => initialHttpsSecret(context));
-    files.push({ key: HTTPS_SECRET, content, path });
-    env[`${HTTPS_SECRET_VARIABLE}_FILE`] = path;
+    files.push({ key: HTTPS_SECRET, content, path: HTTPS_SECRET_FILE });
+    env[`${HTTPS_SECRET_VARIABLE}_FILE`] = HTTPS_SECRET_FILE;
   }
   // A file that is mounted inside a copied directory hides the one that is there.
   const visible = files.filter((file) => file === files.find(({ path }) => path === file.path));
@@ -86,7 +88,22 @@ function needsHttpsSecret({ published, env }: Spec): boolean {
   );
 }
 
-/** A cluster that moves from one host keeps its ACME account and its local CA. */
+/** Copies the HTTPS secret to where a single host has it, so that a backup of the manager's certificates includes it. */
+export async function storeHttpsSecret({ engine, read, progress }: SwarmContext): Promise<void> {
+  const balancer = liveBalancers((await read()).containers).find(
+    ({ id, spec }) => engine.task(id)?.NodeID === engine.managerId && spec && needsHttpsSecret(spec),
+  );
+  if (!balancer) return;
+  const script = 'umask 077 && cat "$0" > "$1.new" && mv "$1.new" "$1"';
+  const stored = `${CERTIFICATE_STORE}/https/secret`;
+  const result = await engine.exec(balancer.id, ['sh', '-c', script, HTTPS_SECRET_FILE, stored]);
+  if (result?.exitCode !== 0)
+    progress.warn(
+      `${balancer.node} could not write ${stored}, so backups lack the ACME account. Deploy again.`,
+    );
+}
+
+/** A cluster that moves from one host, or is recovered from a backup, keeps its ACME account and its local CA. */
 async function initialHttpsSecret({ name, engine }: SwarmContext): Promise<string> {
   const files = await engine.volumes.readFiles(certificatesVolume(name));
   return files.get('secret') ?? randomBytes(32).toString('base64');

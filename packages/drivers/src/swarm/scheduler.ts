@@ -27,7 +27,7 @@ import type { SwarmState } from './engine/api.ts';
 import { revised } from './engine/task-template.ts';
 import { planGatewayHosts } from './gateway/hosts.ts';
 import { admitHosts, newHosts, planHostDrain, spreadNodes, unevenServices } from './hosts.ts';
-import { HTTPS_SECRET } from './keys.ts';
+import { HTTPS_SECRET, storeHttpsSecret } from './keys.ts';
 import { isActive, type SwarmSettings, whyPinned } from './model.ts';
 import { holdNames, swarmNameHolders } from './names.ts';
 import { appService, BALANCERS, findService, nodeSpec, paced } from './services.ts';
@@ -115,7 +115,13 @@ export function swarmScheduler(desired: DesiredApp, observed: SwarmObservation, 
             details: ['evenly over the hosts'],
           }),
         );
-      return [...announced(moves, steps('spread nodes', spreadNodes)), ...steps('prune', pruneSwarm)];
+      return [
+        ...announced(moves, steps('spread nodes', spreadNodes)),
+        ...(desired.balancers?.[0]?.spec.published?.https
+          ? steps('store HTTPS secret', storeHttpsSecret)
+          : []),
+        ...steps('prune', pruneSwarm),
+      ];
     },
     teardown: (keepsCertificates) => ({
       first: steps('remove services', (context) => removeFromSwarm(keepsCertificates, context)),
