@@ -206,6 +206,7 @@ function volumeEffects(host: MemoryHost): Effects<Engine['volumes']> {
 function hostFileEffects(host: MemoryHost): Effects<Engine['hostFiles']> {
   return {
     exists: () => true,
+    hasData: () => true,
     create: () => undefined,
     upload: (_, { volume }) => host.writeVolume(volume, {}),
     copies: (cluster) =>

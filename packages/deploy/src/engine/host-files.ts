@@ -3,6 +3,8 @@ import type { Copy, DataPath } from '../model/copies.ts';
 /** The files on an engine's host that containers mount. The methods throw as those of `Engine` do. */
 export interface HostFiles {
   exists(path: string): Promise<boolean>;
+  /** Whether a volume or a host path, which must exist, contains a file that is not empty. */
+  hasData(source: string): Promise<boolean>;
   /** Leaves an existing path as it is. */
   create(data: DataPath): Promise<void>;
   /** Uploads a copy, unless its volume is complete. */

@@ -45,6 +45,8 @@ export interface DesiredApp {
   readonly copies?: readonly Copy[];
   /** The paths that the workloads mount, and that the engine's host lacks. */
   readonly dataPaths?: readonly DataPath[];
+  /** Fills volumes. These steps run once the volumes and networks exist, and before any container starts. */
+  readonly provision?: readonly Step[];
   /** The services have name holders. `checkedPlan` sets this if the balancers support them. */
   readonly holdsNames?: true;
   /** The host names that move to this app from others on the server. */

@@ -64,6 +64,7 @@ export function plan(
   const main = [
     ...gateway.first,
     ...networks.first,
+    ...(desired.provision ?? []),
     ...(notes.length > 0 ? [{ changes: notes, operations: [] }] : []),
     ...services,
     ...planSidecars(sidecars, observed),

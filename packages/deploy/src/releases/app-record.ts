@@ -24,6 +24,8 @@ const appRecord = v.object({
   repository: v.optional(repository),
   /** The volumes that `rollcall down` has kept, until their services are deployed again. */
   left: v.optional(serviceData),
+  /** Set until a recovery has become a release: the volumes and host paths that it may have filled only in part. */
+  recovering: v.optional(v.array(v.string())),
 });
 
 export type Repository = v.InferOutput<typeof repository>;

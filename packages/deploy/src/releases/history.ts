@@ -47,7 +47,8 @@ export class History {
     if (app.left) {
       const exists = await Promise.all(app.left.map(({ source }) => volumes.exists(source)));
       const left = app.left.filter((_, index) => exists[index]);
-      history.#app = left.length + releases.length > 0 ? { ...app, left } : { isProtected: false };
+      const isNeeded = left.length + releases.length > 0 || app.recovering;
+      history.#app = isNeeded ? { ...app, left } : { isProtected: false };
     }
     return history;
   }
@@ -58,8 +59,9 @@ export class History {
    */
   async discard(): Promise<void> {
     const place = this.#place;
-    const { isProtected, repository, left = [] } = this.#app;
-    if (left.length > 0 && (isProtected || repository)) await this.#write(FILES.map((name) => [name, '']));
+    const { isProtected, repository, left = [], recovering = [] } = this.#app;
+    if (recovering.length > 0 || (left.length > 0 && (isProtected || repository)))
+      await this.#write(FILES.map((name) => [name, '']));
     else await place.engine.volumes.discard(volumeName(place.name));
     await place.engine.volumes.discard(logsVolume(place.name));
     const pins = pinsOf({ name: place.name, all: await place.engine.containers() });

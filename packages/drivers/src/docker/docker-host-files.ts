@@ -54,6 +54,15 @@ export class DockerHostFiles implements HostFiles {
     }
   }
 
+  async hasData(source: string): Promise<boolean> {
+    const file = await this.#withContainer(
+      `read ${source}`,
+      { Binds: [`${source}:${CONTENT}:ro`] },
+      (container) => findEntry(container, async (_, { size }) => Boolean(size)),
+    );
+    return file !== undefined;
+  }
+
   async create({ path, isFile, mode, owner }: DataPath): Promise<void> {
     const [, source = posix.dirname(path), inner = posix.basename(path)] =
       /^([\w.-]+)\/(.+)$/.exec(path) ?? [];
