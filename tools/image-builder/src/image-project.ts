@@ -79,7 +79,7 @@ function sortDependencies({ name, dependencies = {} }: PackageJson): {
 } {
   const ours = Object.keys(dependencies).filter((dependency) => dependency.startsWith('@rollcall/'));
   const images = ours.filter((dependency) => dependency.endsWith('-image'));
-  const [role, ...more] = ours.filter((dependency) => dependency.endsWith('-handler'));
+  const [role, ...more] = ours.filter((dependency) => /-handler$|\/monitor$/.test(dependency));
   if (more.length > 0) {
     throw new ImageBuilderError(
       'PROJECT_INVALID',

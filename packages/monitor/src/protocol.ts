@@ -1,0 +1,85 @@
+/** What the CLI and a monitor exchange. Unknown keys are ignored, because either side may be newer. Times are in ms since the epoch. */
+import * as v from 'valibot';
+
+/** Takes a `MonitorRequest` as its argument, and prints a `MonitorResponse`, both in JSON. */
+export const MONITOR_PROGRAM = '/opt/rollcall/bin/monitor';
+
+const names = v.array(v.string());
+const port = v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(65_535));
+
+const nodeService = v.object({
+  kind: v.picklist(['service', 'worker', 'job', 'backup']),
+  service: v.string(),
+  /** Any node of the service counts. The names identify the nodes of earlier versions, which send no reports. */
+  nodes: names,
+  /** While one of these services is down, this one's errors are no separate problem. */
+  dependsOn: v.optional(names),
+});
+
+const plainService = v.object({
+  kind: v.literal('container'),
+  service: v.string(),
+  /** Each must share a network with the monitor. `ports` are the TCP ports on which it may listen. */
+  containers: v.array(v.object({ id: v.string(), name: v.string(), ports: v.array(port) })),
+});
+
+export const expectedSchema = v.object({
+  services: v.array(v.variant('kind', [nodeService, plainService])),
+  /** In a cluster of several hosts, each has one balancer. */
+  balancers: v.array(v.object({ node: v.string(), host: v.optional(v.string()) })),
+  /** The monitor's own host, in a cluster of several. */
+  host: v.optional(v.string()),
+});
+
+export const requestSchema = v.object({
+  /** A command is changing the app, so restarts are normal for this long. Repeat it to extend it; 0 ends it. */
+  quietSeconds: v.optional(v.pipe(v.number(), v.minValue(0), v.maxValue(600))),
+  /** Everything that should be running. */
+  expected: v.optional(expectedSchema),
+  /** When backups succeeded outside their schedule, by the service of the backup node. */
+  backups: v.optional(v.record(v.string(), v.number())),
+  event: v.optional(
+    v.object({
+      status: v.picklist(['succeeded', 'failed']),
+      kind: v.string(),
+      subject: v.optional(v.string()),
+      text: v.string(),
+    }),
+  ),
+});
+
+export const problemSchema = v.object({
+  kind: v.string(),
+  subject: v.optional(v.string()),
+  /** One or two sentences that name the subject. */
+  text: v.string(),
+  since: v.number(),
+});
+
+/** `reason` is a clause, such as "it responded with 404 Not Found". */
+export const failureSchema = v.object({ reason: v.string(), since: v.number() });
+
+export const monitorStatus = v.object({
+  /** Oldest first. */
+  problems: v.array(problemSchema),
+  backups: v.array(v.object({ service: v.string(), succeededAt: v.optional(v.number()) })),
+  /** The number of messages that wait for the webhook. */
+  undelivered: v.number(),
+  /** Each is present if the last attempt failed. */
+  webhookFailure: v.optional(failureSchema),
+  heartbeatFailure: v.optional(failureSchema),
+});
+
+/** The response to an event follows the first attempt to deliver it. */
+export const monitorResponse = v.union([
+  v.object({ status: monitorStatus }),
+  v.object({ error: v.string() }),
+]);
+
+export type Expected = v.InferOutput<typeof expectedSchema>;
+export type NodeService = v.InferOutput<typeof nodeService>;
+export type PlainService = v.InferOutput<typeof plainService>;
+export type Failure = v.InferOutput<typeof failureSchema>;
+export type MonitorRequest = v.InferOutput<typeof requestSchema>;
+export type MonitorResponse = v.InferOutput<typeof monitorResponse>;
+export type MonitorStatus = v.InferOutput<typeof monitorStatus>;
