@@ -3,6 +3,8 @@ import { cronProblem, parseCron, parseTimezone } from '@rollcall/schedule';
 
 /** The nodes of a job share a volume here. In the runtime, any user can write to it, and a new volume inherits that. */
 export const SCHEDULE_DIRECTORY = '/opt/rollcall/schedule';
+/** A run may write the cause of its failure here, for the job's status. It is in memory, because the disk may be full. */
+export const FAILURE_FILE = '/dev/shm/rollcall-failure';
 
 export const jobVariables = {
   // It has no `plain` pattern, so /init does not start the app. An earlier runtime rejects it, and runs nothing.

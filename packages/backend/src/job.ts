@@ -1,7 +1,8 @@
 import { once } from 'node:events';
+import { readFile, unlink } from 'node:fs/promises';
 import type { ConfigOf, Context, DrainBudget, RunningRole, settings } from '@rollcall/handler';
 import { type Run, Scheduler, type ScheduleStatus } from '@rollcall/schedule';
-import { type JobConfig, SCHEDULE_DIRECTORY } from './job-variables.ts';
+import { FAILURE_FILE, type JobConfig, SCHEDULE_DIRECTORY } from './job-variables.ts';
 import type { BackendConfig } from './variables.ts';
 import type { WorkerStatus } from './worker.ts';
 
@@ -88,10 +89,11 @@ export class Job implements RunningRole {
     log.info(`run ${number} started`);
     this.#isRunning = true;
     try {
+      await unlink(FAILURE_FILE).catch(() => {});
       const ended = await services.runOnce(this.#app, signal);
       if (!ended) throw new Error('it did not finish in time');
       if ('signal' in ended) throw new Error(`killed by ${ended.signal}`);
-      if (ended.exitCode !== 0) throw new Error(`exit code ${ended.exitCode}`);
+      if (ended.exitCode !== 0) throw new Error((await reportedCause()) ?? `exit code ${ended.exitCode}`);
       log.info(`run ${number} succeeded`);
     } catch (error) {
       log.error(`run ${number} failed: ${(error as Error).message}`);
@@ -100,4 +102,9 @@ export class Job implements RunningRole {
       this.#isRunning = false;
     }
   }
+}
+
+/** Only a short line of printable ASCII reaches the status. */
+async function reportedCause(): Promise<string | undefined> {
+  return /^[ -~]{1,120}/.exec(await readFile(FAILURE_FILE, 'utf8').catch(() => ''))?.[0];
 }

@@ -1,4 +1,5 @@
 export { PAUSED_FILE, REQUESTED_FILE } from './directory.ts';
+export { tryWithLock } from './lock.ts';
 export { Scheduler, type SchedulerOptions } from './scheduler.ts';
 export type { Run } from './state.ts';
 export {

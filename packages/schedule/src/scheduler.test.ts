@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { PAUSED_FILE, REQUESTED_FILE, readDirectory, writeState } from './directory.ts';
 import { Scheduler, type SchedulerOptions } from './scheduler.ts';
+import { type State, withRun } from './state.ts';
 import type { ScheduleStatus } from './status.ts';
 
 let directory: string;
@@ -76,6 +77,15 @@ it('makes up for the runs missed during a reboot once, after a delay', async () 
   setClock('05T12:00:30');
   await reports({ nextAt: at('06T03:00'), runs: [{ outcome: 'succeeded' }] });
   expect(starts).toEqual([at('02T03:00')]);
+});
+
+it('remembers the last success after it has left the recent runs', async () => {
+  const run = { isRequested: true, startedAt: 1, deadline: 9, endedAt: 2 };
+  let state: State = { cron: '0 4 * * *', timezone: 'UTC', handledUntil: 0, runs: [] };
+  for (let number = 1; number <= 30; number++)
+    state = withRun(state, { ...run, number, outcome: number === 1 ? 'succeeded' : 'failed' });
+  await writeState(directory, state);
+  await open().reports({ succeededAt: 2, runs: Array(20).fill({ outcome: 'failed' }) });
 });
 
 it('does not make up for the past times of a changed schedule', async () => {

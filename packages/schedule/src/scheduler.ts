@@ -205,13 +205,15 @@ export class Scheduler {
   #publish(view: View | undefined): void {
     const { cron, timezone } = this.#options;
     const { isPaused = false, isRequested = false, due, state } = view ?? {};
+    const { runs = [], succeededAt } = state ?? this.#status ?? {};
     const status = {
       cron,
       timezone,
       isPaused,
       isRequested,
       ...(due && !isPaused && { nextAt: due.startsAt }),
-      runs: state?.runs ?? this.#status?.runs ?? [],
+      runs,
+      ...(succeededAt !== undefined && { succeededAt }),
       ...(this.#error !== undefined && { error: this.#error }),
     };
     if (isDeepStrictEqual(status, this.#status)) return;

@@ -32,6 +32,8 @@ export const stateSchema = v.object({
   handledUntil: time,
   /** Newest first. */
   runs: v.array(runSchema),
+  /** When the last successful run ended, even if it has left `runs`. */
+  succeededAt: v.exactOptional(time),
 });
 
 export type Run = v.InferOutput<typeof runSchema>;
@@ -51,7 +53,7 @@ export function adopted(
   const { handledUntil = 0, runs = [] } = stored ?? {};
   const isSame = stored?.cron === cron && stored.timezone === timezone;
   const until = isSame ? handledUntil : Math.max(handledUntil, since);
-  return { cron, timezone, handledUntil: isAhead(until, now) ? now : until, runs };
+  return { ...stored, cron, timezone, handledUntil: isAhead(until, now) ? now : until, runs };
 }
 
 export function isAhead(handledUntil: number, now: number): boolean {
@@ -75,5 +77,7 @@ export function nextDue(state: State, since: number): Due | undefined {
 /** Adds a run, or replaces the newest by its result. */
 export function withRun(state: State, run: Run): State {
   const others = state.runs.filter(({ number }) => number !== run.number);
-  return { ...state, runs: [run, ...others].slice(0, KEPT_RUNS) };
+  const runs = [run, ...others];
+  const succeededAt = runs.find(({ outcome }) => outcome === 'succeeded')?.endedAt;
+  return { ...state, runs: runs.slice(0, KEPT_RUNS), ...(succeededAt !== undefined && { succeededAt }) };
 }

@@ -15,6 +15,8 @@ export const scheduleStatus = v.object({
   nextAt: v.exactOptional(time),
   /** Newest first. */
   runs: v.array(runSchema),
+  /** When the last successful run ended. */
+  succeededAt: v.exactOptional(time),
   /** Why the directory is unusable, in which case nothing runs. */
   error: v.exactOptional(v.string()),
 });
