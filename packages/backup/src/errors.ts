@@ -23,11 +23,17 @@ export type BackupErrorCode = keyof typeof BACKUP_ERRORS;
 
 export class BackupError extends Error {
   readonly code: BackupErrorCode;
+  readonly detail: string | undefined;
 
   /** @param detail such as a program's output */
   constructor(code: BackupErrorCode, detail?: string) {
     super(detail ? `${BACKUP_ERRORS[code]}: ${detail}` : BACKUP_ERRORS[code]);
     this.name = 'BackupError';
     this.code = code;
+    this.detail = detail;
   }
+}
+
+export function hasCode(error: unknown, code: BackupErrorCode): boolean {
+  return error instanceof BackupError && error.code === code;
 }

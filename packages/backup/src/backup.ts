@@ -1,0 +1,95 @@
+/** One backup of one service: the guards, the snapshot, and then retention. */
+import { rm, stat } from 'node:fs/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { tryWithLock } from '@rollcall/schedule';
+import { type BackupConfig, STATE_DIRECTORY } from './config.ts';
+import { checkContent, checkOrigin, ownIdentity } from './lineage.ts';
+import { CACHE_DIRECTORY } from './repository/access.ts';
+import type { Restic } from './repository/restic.ts';
+import { applyRetention } from './repository/retention.ts';
+import { saveDump, saveFiles, type Target } from './repository/save.ts';
+import { listSnapshots, tagsOf } from './repository/snapshots.ts';
+import type { Reason, Result } from './results.ts';
+import { filesIn, ignoreMissing, surveyVolumes } from './sources/files.ts';
+import { databaseOf, dumpName } from './sources/kinds.ts';
+import { removeCopies, surveySqlite } from './sources/sqlite.ts';
+
+/** This covers a database that is restarting. */
+const CONNECT_WAIT_MS = 15_000;
+const MAX_CACHE_BYTES = 256 * 2 ** 20;
+/** A scheduled backup outlasts an abandoned lock, which expires after 30 minutes. For any other, someone is waiting. */
+const LOCK_WAITS_MS = {
+  scheduled: { save: 35 * 60_000, retention: 30 * 60_000 },
+  other: { save: 5 * 60_000, retention: 0 },
+};
+
+interface Request {
+  readonly reason: Reason;
+  /** Skips the guards. */
+  readonly force: boolean;
+  readonly signal: AbortSignal;
+}
+
+/** Waits for any other backup of the service on this server. */
+export async function backUp(
+  restic: Restic,
+  config: BackupConfig,
+  request: Request,
+): Promise<Result<'backup'>> {
+  let result: Result<'backup'> | undefined;
+  for (;;) {
+    await tryWithLock(STATE_DIRECTORY, async () => {
+      result = await backUpAlone(restic, config, request).finally(freeSpace);
+    });
+    if (result) return result;
+    await sleep(Math.random() * 1_000, undefined, { signal: request.signal });
+  }
+}
+
+async function backUpAlone(
+  restic: Restic,
+  config: BackupConfig,
+  { reason, force, signal }: Request,
+): Promise<Result<'backup'>> {
+  const { app, service, source } = config;
+  const identity = await ownIdentity();
+  const earlier = (await listSnapshots(restic, app)).filter((each) => each.service === service);
+  const [latest] = earlier;
+  if (latest && !force) checkOrigin(identity, latest);
+  const { content, warnings, save } = await openSource(config, signal);
+  // Each kind measures its content in its own way, but an empty source is empty in all of them.
+  if (latest && !force && (latest.kind === source.kind || content === 'none'))
+    checkContent(identity, latest, content);
+
+  const { lineage, origin } = identity;
+  const description = { service, kind: source.kind, reason, lineage, origin, content };
+  const args = [`--host=${app}`, `--tag=${tagsOf(description).join()}`];
+  // restic would choose the parent by its paths, which all services share.
+  args.push(latest?.origin === origin ? `--parent=${latest.id}` : '--force');
+  const waits = LOCK_WAITS_MS[reason === 'scheduled' ? reason : 'other'];
+  const saved = await save({ restic, args, lockWaitMs: waits.save });
+  const snapshot = { ...description, ...saved, isEmpty: content === 'none' };
+  const more = await applyRetention(restic, config, snapshot, earlier, waits.retention);
+  return { snapshot, warnings: [...warnings, ...more] };
+}
+
+async function openSource(config: BackupConfig, signal: AbortSignal) {
+  const options = { signal, failure: 'DUMP_FAILED' } as const;
+  const database = databaseOf(config.source, options);
+  if (database) {
+    await database.connect(CONNECT_WAIT_MS);
+    const save = (target: Target) => saveDump(target, dumpName(config), database.dump());
+    return { ...(await database.survey()), save };
+  }
+  const files = config.source.kind === 'sqlite' ? await surveySqlite(options) : await surveyVolumes();
+  return { ...files, save: (target: Target) => saveFiles(target, files) };
+}
+
+/** restic has no limit for its cache, and pruning fills it with the metadata of every app in the repository. */
+async function freeSpace(): Promise<void> {
+  await removeCopies();
+  let bytes = 0;
+  for await (const path of filesIn(CACHE_DIRECTORY))
+    bytes += (await stat(path).catch(ignoreMissing))?.size ?? 0;
+  if (bytes > MAX_CACHE_BYTES) await rm(CACHE_DIRECTORY, { recursive: true, force: true });
+}

@@ -1,0 +1,97 @@
+/** The program of a backup node. README.md describes its subcommands. */
+import { createReadStream } from 'node:fs';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { text } from 'node:stream/consumers';
+import { parseArgs } from 'node:util';
+import { FAILURE_FILE } from '@rollcall/backend';
+import * as v from 'valibot';
+import { backUp } from './backup.ts';
+import { type BackupConfig, CONFIG_FILE, configSchema } from './config.ts';
+import { BACKUP_ERRORS, BackupError } from './errors.ts';
+import { adopt } from './lineage.ts';
+import { redact } from './redact.ts';
+import { prepareAccess } from './repository/access.ts';
+import { Restic } from './repository/restic.ts';
+import { findSnapshot, list, verify } from './repository/snapshots.ts';
+import { fetchSnapshot, loadDump } from './restore.ts';
+import { REASONS, type Result, type Subcommand } from './results.ts';
+
+const USAGE = 'expected verify, list, backup, adopt [SNAPSHOT], fetch SNAPSHOT DIRECTORY or load DIRECTORY';
+
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: {
+    config: { type: 'string', default: CONFIG_FILE },
+    json: { type: 'boolean', default: false },
+    reason: { type: 'string', default: 'scheduled' },
+    force: { type: 'boolean', default: false },
+  },
+});
+const [subcommand, first, second] = positionals;
+const stopping = new AbortController();
+const { signal } = stopping;
+
+async function readConfig(): Promise<BackupConfig> {
+  const json = await text(values.config === '-' ? process.stdin : createReadStream(values.config));
+  const parsed = v.safeParse(v.pipe(v.string(), v.parseJson(), configSchema), json);
+  // Valibot's own message would quote the value.
+  if (!parsed.success)
+    throw new BackupError('BAD_CONFIG', v.getDotPath(parsed.issues[0]) ?? 'not a JSON object');
+  return parsed.output;
+}
+
+async function execute(restic: Restic, config: BackupConfig): Promise<Result<Subcommand>> {
+  const { app, service } = config;
+  if (subcommand === 'verify') return verify(restic, app);
+  if (subcommand === 'list') return list(restic, app);
+  if (subcommand === 'fetch' && first && second)
+    return { summary: await fetchSnapshot(restic, config, first, second) };
+  if (subcommand === 'load' && first) return { summary: await loadDump(config, first, signal) };
+  if (subcommand === 'backup') {
+    const reason = v.parse(v.picklist(REASONS), values.reason);
+    const { snapshot, warnings } = await backUp(restic, config, { reason, force: values.force, signal });
+    return { snapshot, warnings: warnings.map((each) => redact(each)) };
+  }
+  if (subcommand !== 'adopt') throw new BackupError('BAD_CONFIG', USAGE);
+  const { snapshots } = await list(restic, app);
+  const latest = snapshots.find((each) => each.service === service);
+  await adopt(latest, first === undefined ? undefined : findSnapshot(snapshots, service, first));
+  return { summary: `This server now backs up ${service}.` };
+}
+
+function describe(result: Result<Subcommand>): string {
+  if ('summary' in result) return result.summary;
+  if ('snapshots' in result)
+    return result.snapshots.map(({ id, time, service }) => `${id} ${time} ${service}`).join('\n');
+  const { id, service, bytes } = result.snapshot;
+  return [`Saved snapshot ${id.slice(0, 8)} of ${service} (${bytes} bytes).`, ...result.warnings].join('\n');
+}
+
+function asBackupError(error: unknown): BackupError {
+  if (signal.aborted) return signal.reason;
+  if (error instanceof BackupError) return error;
+  const { message } = error as Error;
+  return new BackupError(/ENOSPC|EDQUOT/.test(message) ? 'NO_SPACE' : 'FAILED', message);
+}
+
+for (const name of ['SIGTERM', 'SIGINT'])
+  process.on(name, () => stopping.abort(new BackupError('INTERRUPTED')));
+// Keys stay off the disk, which may also be full.
+const directory = await mkdtemp('/dev/shm/rollcall-backup-');
+let config: BackupConfig | undefined;
+try {
+  config = await readConfig();
+  const result = await execute(new Restic(await prepareAccess(config.repository, directory), signal), config);
+  console.log(values.json ? JSON.stringify({ result }) : describe(result));
+} catch (error) {
+  const { code, detail } = asBackupError(error);
+  const { message } = new BackupError(code, detail && redact(detail, config?.repository));
+  if (values.json) console.log(JSON.stringify({ error: { code, message } }));
+  else console.error(message);
+  if (subcommand === 'backup' && !values.json) await writeFile(FAILURE_FILE, BACKUP_ERRORS[code]);
+  process.exitCode = 1;
+} finally {
+  // A dump is still running if restic failed first.
+  stopping.abort();
+  await rm(directory, { recursive: true });
+}

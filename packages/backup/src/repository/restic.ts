@@ -1,0 +1,120 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createInterface } from 'node:readline';
+import type { Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { BackupError, type BackupErrorCode, hasCode } from '../errors.ts';
+import type { Access } from './access.ts';
+import { diagnose, readLine } from './diagnosis.ts';
+
+/** The time for restic to remove its lock. */
+const STOP_MS = 10_000;
+const KEPT_LINES = 8;
+const PERMANENT: readonly BackupErrorCode[] = ['NO_SPACE', 'UNTRUSTED', 'ACCESS_DENIED'];
+
+export interface ResticOptions {
+  readonly cwd?: string;
+  /** How often one request may fail. The delays double from 1 s, so the default takes about a minute. */
+  readonly attempts?: number;
+  readonly timeoutMs?: number;
+  /** Called at the start. File descriptors 3 and 4 are sockets, which restic's own children inherit. */
+  readonly attach?: (child: ChildProcess) => void;
+}
+
+export class ResticError extends BackupError {
+  readonly stdout: string;
+
+  constructor(code: BackupErrorCode, detail: string, stdout: string) {
+    super(code, detail);
+    this.stdout = stdout;
+  }
+}
+
+export class NoResponse extends BackupError {
+  constructor() {
+    super('UNREACHABLE', 'it does not respond');
+  }
+}
+
+/** Runs restic's commands. restic retries a request for 15 minutes and has no option for that, so this stops it sooner. */
+export class Restic {
+  readonly #access: Access;
+  readonly #signal: AbortSignal;
+
+  constructor(access: Access, signal: AbortSignal) {
+    this.#access = access;
+    this.#signal = signal;
+  }
+
+  async run(
+    args: readonly string[],
+    options: ResticOptions = {},
+  ): Promise<{ stdout: string; stderr: string }> {
+    const { cwd, attempts = 7, timeoutMs, attach } = options;
+    this.#signal.throwIfAborted();
+    const extra = attach ? 'pipe' : 'ignore';
+    const child = spawn('restic', [...this.#access.args, '--json', '--quiet', ...args], {
+      cwd,
+      env: this.#access.env,
+      stdio: ['ignore', 'pipe', 'pipe', extra, extra],
+    });
+    await once(child, 'spawn');
+    let stoppedFor: unknown;
+    const stop = (reason: unknown) => {
+      if (stoppedFor) return;
+      stoppedFor = reason;
+      child.kill('SIGINT');
+      setTimeout(() => child.kill('SIGKILL'), STOP_MS).unref();
+    };
+    const interrupt = () => stop(this.#signal.reason);
+    this.#signal.addEventListener('abort', interrupt);
+    const timer = timeoutMs && setTimeout(() => stop(new NoResponse()), timeoutMs);
+
+    let messages: string[] = [];
+    const failures = new Map<string, number>();
+    createInterface(child.stderr as Readable).on('line', (line) => {
+      const { text, retried } = readLine(line);
+      if (!retried) {
+        if (text) messages = [...new Set([...messages, text])].slice(-KEPT_LINES);
+        return;
+      }
+      const count = (failures.get(retried) ?? 0) + 1;
+      failures.set(retried, count);
+      const code = diagnose(text);
+      if (count >= attempts || PERMANENT.includes(code))
+        stop(new BackupError(code === 'FAILED' ? 'UNREACHABLE' : code, text));
+    });
+    attach?.(child);
+
+    const [stdout, [exitCode, killedBy]] = await Promise.all([
+      text(child.stdout as Readable),
+      once(child, 'close'),
+    ]);
+    clearTimeout(timer);
+    this.#signal.removeEventListener('abort', interrupt);
+    if (stoppedFor) throw stoppedFor;
+    const stderr = killedBy ? `restic was killed by ${killedBy}` : messages.join('\n');
+    if (exitCode !== 0) throw new ResticError(diagnose(stderr, exitCode), stderr, stdout);
+    return { stdout, stderr };
+  }
+
+  /**
+   * Runs a command that needs a lock, and waits for other clients. restic also waits for a lock whose process has died,
+   * so those are removed between the attempts.
+   */
+  async runLocked(
+    args: readonly string[],
+    waitMs: number,
+    options?: ResticOptions,
+  ): ReturnType<Restic['run']> {
+    const deadline = performance.now() + waitMs;
+    for (let retryMs = 0; ; retryMs = Math.min(Math.max(deadline - performance.now(), 1), 20_000)) {
+      try {
+        return await this.run([`--retry-lock=${Math.ceil(retryMs)}ms`, ...args], options);
+      } catch (error) {
+        if (!hasCode(error, 'LOCKED') || (retryMs > 0 && performance.now() >= deadline)) throw error;
+      }
+      await this.run(['unlock']);
+    }
+  }
+}

@@ -1,0 +1,102 @@
+/** Saves one snapshot, and makes sure that a partial one is never listed. */
+import type { ChildProcess } from 'node:child_process';
+import type { Duplex } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import * as v from 'valibot';
+import { BackupError } from '../errors.ts';
+import { type Chunks, RUNTIME_SHELL } from '../program.ts';
+import type { Snapshot } from '../results.ts';
+import { type Restic, ResticError } from './restic.ts';
+import { INCOMPLETE_TAG } from './snapshots.ts';
+
+/**
+ * The command from which restic reads. It requests the dump, relays it, and succeeds only if this process then confirms
+ * it. So there is no snapshot if either the dump or this process dies.
+ */
+const RELAY = 'echo >&4 && cat <&3 && read -r confirmation <&4';
+
+export interface Target {
+  readonly restic: Restic;
+  readonly args: readonly string[];
+  readonly lockWaitMs: number;
+}
+
+export interface Files {
+  readonly directory: string;
+  /** Relative to `directory`. They become the top level of the snapshot. */
+  readonly names: readonly string[];
+  /** Absolute paths. */
+  readonly excluded: readonly string[];
+}
+
+type Saved = Pick<Snapshot, 'id' | 'time' | 'bytes'>;
+
+export async function saveDump(
+  { restic, args, lockWaitMs }: Target,
+  name: string,
+  dump: Chunks,
+): Promise<Saved> {
+  let failure: unknown;
+  const attach = (child: ChildProcess) => {
+    const [data, control] = [child.stdio[3] as Duplex, child.stdio[4] as Duplex];
+    for (const socket of [data, control]) {
+      // If restic has gone, its own error has the reason.
+      socket.on('error', () => {});
+      child.once('exit', () => socket.destroy());
+    }
+    control.once('data', async () => {
+      try {
+        await pipeline(notEmpty(dump), data);
+        control.end('\n');
+      } catch (error) {
+        if (error instanceof BackupError) failure = error;
+        control.destroy();
+      }
+    });
+  };
+  const input = [`--stdin-filename=${name}`, '--stdin-from-command', '--', ...RUNTIME_SHELL, '-c', RELAY];
+  try {
+    return summaryOf((await restic.runLocked(['backup', ...args, ...input], lockWaitMs, { attach })).stdout);
+  } catch (error) {
+    throw failure ?? error;
+  }
+}
+
+async function* notEmpty(dump: Chunks): Chunks {
+  let length = 0;
+  for await (const chunk of dump) {
+    length += chunk.length;
+    yield chunk;
+  }
+  if (length === 0) throw new BackupError('DUMP_FAILED', 'the command wrote nothing to stdout');
+}
+
+export async function saveFiles({ restic, args, lockWaitMs }: Target, files: Files): Promise<Saved> {
+  const excludes = files.excluded.map((path) => `--exclude=${path.replace(/[\\*?[]/g, '\\$&')}`);
+  const command = ['backup', ...args, '--no-scan', ...excludes, ...files.names];
+  try {
+    return summaryOf((await restic.runLocked(command, lockWaitMs, { cwd: files.directory })).stdout);
+  } catch (error) {
+    // restic has saved the readable files, which may be the last copy from a failing disk. Without its tags,
+    // the snapshot takes no part in restores or retention.
+    if (error instanceof ResticError && error.code === 'INCOMPLETE')
+      await restic.runLocked(['tag', `--set=${INCOMPLETE_TAG}`, summaryOf(error.stdout).id], lockWaitMs);
+    throw error;
+  }
+}
+
+const summary = v.object({
+  snapshot_id: v.string(),
+  backup_start: v.string(),
+  total_bytes_processed: v.number(),
+});
+
+function summaryOf(stdout: string): Saved {
+  const line = stdout.split('\n').findLast((each) => each.includes('"snapshot_id"'));
+  const found = v.parse(v.pipe(v.string(), v.parseJson(), summary), line);
+  return {
+    id: found.snapshot_id,
+    time: new Date(found.backup_start).toISOString(),
+    bytes: found.total_bytes_processed,
+  };
+}

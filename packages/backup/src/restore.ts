@@ -1,0 +1,70 @@
+/** The two halves of reading a snapshot back. They run apart, because the scratch database has no network. */
+import { open } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { BackupConfig } from './config.ts';
+import { BackupError } from './errors.ts';
+import type { Restic } from './repository/restic.ts';
+import { findSnapshot, listSnapshots } from './repository/snapshots.ts';
+import { counted } from './sources/database.ts';
+import { FILES_NAME, filesIn } from './sources/files.ts';
+import { databaseOf, dumpName, isFiles } from './sources/kinds.ts';
+import { COPIES_NAME } from './sources/sqlite.ts';
+
+/** The server runs its init scripts first. */
+const CONNECT_WAIT_MS = 15 * 60_000;
+/** Without a lock, read-only credentials suffice. A container may not set attributes such as SELinux labels. */
+const RESTORE = [
+  'restore',
+  '--no-lock',
+  '--verify',
+  '--sparse',
+  '--include-xattr=user.*',
+  '--include-xattr=system.posix_acl_*',
+];
+
+/** Downloads and verifies a snapshot: a dump as one file, and other files at their paths in the service. */
+export async function fetchSnapshot(
+  restic: Restic,
+  config: BackupConfig,
+  id: string,
+  directory: string,
+): Promise<string> {
+  const { app, service, source } = config;
+  const { kind } = findSnapshot(await listSnapshots(restic, app), service, id);
+  if (kind !== source.kind && !(isFiles(kind) && isFiles(source.kind)))
+    throw new BackupError(
+      'LOAD_FAILED',
+      `it was saved as "${kind}", but ${service} is now backed up as "${source.kind}"`,
+    );
+  const restore = (name: string) => restic.run([...RESTORE, `--target=${directory}`, `${id}:/${name}`]);
+  if (!isFiles(kind)) {
+    await restore('');
+    return dumpName(config);
+  }
+  // The copies come first, because only the other tree has the owners and modes of the directories.
+  if (kind === 'sqlite') await restore(COPIES_NAME);
+  const databases = await countFiles(directory);
+  await restore(FILES_NAME);
+  const files = counted(await countFiles(directory), 'file');
+  return kind === 'sqlite' ? `${files}, including ${counted(databases, 'SQLite database')}` : files;
+}
+
+async function countFiles(directory: string): Promise<number> {
+  let count = 0;
+  for await (const _path of filesIn(directory)) count++;
+  return count;
+}
+
+/** Loads a fetched dump. It connects to loopback, so it cannot mistake the live database for the scratch one. */
+export async function loadDump(
+  config: BackupConfig,
+  directory: string,
+  signal: AbortSignal,
+): Promise<string> {
+  const source = { ...config.source, host: '127.0.0.1' };
+  const database = databaseOf(source, { signal, failure: 'LOAD_FAILED' });
+  if (!database) throw new BackupError('BAD_CONFIG', `${config.service} has no dump to load`);
+  const file = await open(join(directory, dumpName(config)));
+  await database.connect(CONNECT_WAIT_MS);
+  return await database.load(file.createReadStream());
+}

@@ -1,0 +1,142 @@
+/** All databases and roles of a PostgreSQL server, as the SQL script of pg_dumpall. */
+import { type Chunks, lines, type ProgramOptions, run, stream } from '../program.ts';
+import {
+  type Address,
+  contentOf,
+  type Database,
+  describeTables,
+  fromHex,
+  imageVariable,
+  type Survey,
+  type Table,
+  waitUntil,
+} from './database.ts';
+
+const PSQL = ['psql', '--no-psqlrc', '--no-password', '--quiet', '-At', '--set=ON_ERROR_STOP=1'];
+const hex = (name: string) => `encode(convert_to(${name}, 'UTF8'), 'hex')`;
+
+/** Tables of extensions do not count, because PostGIS fills one by itself. A table may be dropped meanwhile. */
+const TABLES = `
+  SET statement_timeout = 0; SET lock_timeout = 0;
+  \\unset ON_ERROR_STOP
+  SELECT format('SELECT %L, EXISTS (SELECT FROM %s)', ${hex('relname')}, oid::regclass) FROM pg_class c
+  WHERE relkind = 'r' AND relpersistence <> 't' AND relnamespace::regnamespace::text !~ '^(pg_|information_schema$)'
+  AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e')
+  \\gexec`;
+
+/** Drops what init scripts have created. The dump itself recreates the other databases. */
+const DROP_DATABASES = `
+  SELECT format('ALTER DATABASE %I IS_TEMPLATE false', datname),
+    format('DROP DATABASE %I %s', datname, CASE WHEN :SERVER_VERSION_NUM >= 130000 THEN '(FORCE)' END)
+  FROM pg_database WHERE datname NOT IN ('postgres', 'template0', 'template1') \\gexec`;
+
+export class Postgres implements Database {
+  readonly #options: ProgramOptions;
+  readonly #user = imageVariable('POSTGRES_USER') ?? 'postgres';
+
+  constructor({ host, port }: Address, options: ProgramOptions) {
+    const env = {
+      ...process.env,
+      PGHOST: host,
+      PGHOSTADDR: undefined,
+      ...(port && { PGPORT: String(port) }),
+      PGUSER: this.#user,
+      PGPASSWORD: imageVariable('POSTGRES_PASSWORD', 'PGPASSWORD'),
+      PGDATABASE: 'postgres',
+      PGCONNECT_TIMEOUT: '20',
+    };
+    this.#options = { ...options, env };
+  }
+
+  async connect(waitMs: number): Promise<void> {
+    const isUp = () =>
+      run(['pg_isready'], this.#options).then(
+        () => true,
+        () => false,
+      );
+    await waitUntil(isUp, waitMs, this.#options.signal);
+  }
+
+  async survey(): Promise<Survey> {
+    return {
+      content: contentOf(await this.#tables(), imageVariable('POSTGRES_DB') ?? this.#user),
+      warnings: [],
+    };
+  }
+
+  /** Without `--clean`, the dump lacks the settings of the database `postgres`. */
+  dump(): Chunks {
+    return stream(
+      ['pg_dumpall', '--no-password', '--clean', '--if-exists', '--no-tablespaces'],
+      this.#options,
+    );
+  }
+
+  async load(dump: AsyncIterable<Buffer>): Promise<string> {
+    await this.#query(DROP_DATABASES);
+    const roles = await this.#query(
+      'SELECT quote_ident(rolname) FROM pg_roles ORDER BY rolname <> session_user',
+    );
+    await run(PSQL, { ...this.#options, input: withExistingRoles(dump, roles) });
+    // A dump has no statistics, without which the app's first queries would be slow.
+    for (const database of await this.#databases())
+      await this.#query('SET statement_timeout = 0; ANALYZE', database);
+    return describeTables(await this.#tables());
+  }
+
+  /** A connection limit of -2 marks a database whose removal was interrupted. */
+  async #databases(): Promise<string[]> {
+    const sql = `SELECT ${hex('datname')} FROM pg_database WHERE datallowconn AND datconnlimit <> -2 AND datname <> 'template1'`;
+    return (await this.#query(sql)).map(fromHex);
+  }
+
+  async #tables(): Promise<Table[]> {
+    const tables: Table[] = [];
+    for (const database of await this.#databases()) {
+      for (const row of await this.#query(TABLES, database))
+        tables.push({ database, name: fromHex(row.slice(0, -2)), hasRows: row.endsWith('|t') });
+    }
+    return tables;
+  }
+
+  #query(input: string, database = 'postgres'): Promise<string[]> {
+    return lines(PSQL, { ...this.#options, input, env: { ...this.#options.env, PGDATABASE: database } });
+  }
+}
+
+/**
+ * Adapts the start of a dump to a server that already has roles, so that any error can stop the load. The databases,
+ * from the first `\connect` on, pass unchanged.
+ *
+ * @param roles quoted as in SQL. The first is the login, which keeps its present password.
+ */
+export async function* withExistingRoles(
+  dump: AsyncIterable<Buffer>,
+  roles: readonly string[],
+): AsyncGenerator<Buffer> {
+  // Latin-1 preserves the bytes of any encoding.
+  const names = roles.map((role) => Buffer.from(role).toString('latin1'));
+  const omitted = [
+    'DROP ROLE IF EXISTS ',
+    `ALTER ROLE ${names[0]} WITH `,
+    ...names.map((name) => `CREATE ROLE ${name};`),
+  ];
+  const adapted = (line: string) => {
+    if (omitted.some((start) => line.startsWith(start))) return '';
+    // Since version 16, whose dumps specify INHERIT, a grantor needs the ADMIN option.
+    return / INHERIT (TRUE|FALSE)/.test(line) ? line : line.replace(/^(GRANT .+) GRANTED BY .+;$/, '$1;');
+  };
+  let start: string | undefined = '';
+  for await (const chunk of dump) {
+    if (start === undefined) {
+      yield chunk;
+      continue;
+    }
+    start += chunk.toString('latin1');
+    const end: number = start.indexOf('\n\\connect ');
+    if (end < 0) continue;
+    yield Buffer.from(start.slice(0, end).split('\n').map(adapted).join('\n') + start.slice(end), 'latin1');
+    start = undefined;
+  }
+  if (start !== undefined) throw new Error('the dump contains no database');
+}

@@ -1,0 +1,110 @@
+/** Volumes with SQLite databases. A consistent copy of each database stands in for its live files. */
+import { existsSync, type Stats } from 'node:fs';
+import { chmod, chown, mkdir, open, rename, rm } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { FILES_DIRECTORY } from '../config.ts';
+import { BackupError } from '../errors.ts';
+import { lines, type ProgramOptions, run } from '../program.ts';
+import type { Files } from '../repository/save.ts';
+import { contentOf, type Survey, type Table } from './database.ts';
+import { filesIn, ignoreMissing, surveyVolumes } from './files.ts';
+
+/** The directory of a snapshot that holds the copies, at the same paths as the other files. */
+export const COPIES_NAME = 'sqlite';
+const COPIES = join(dirname(FILES_DIRECTORY), COPIES_NAME);
+const WORK = `${COPIES}.partial`;
+const HEADER = Buffer.from('SQLite format 3\0');
+const SUFFIXES = ['', '-wal', '-shm', '-journal'];
+const SQLITE = ['sqlite3', '-batch', '-bail', '-init', '/dev/null'];
+
+/**
+ * Outside a read transaction, the backup would start again after each write. `VACUUM INTO` is no alternative: it may
+ * change row IDs, and needs the app's collations.
+ */
+const COPY = `.timeout 60000\nBEGIN;\nSELECT count(*) FROM sqlite_master;\n.backup ${WORK}/copy\n`;
+
+/** Call `removeCopies` afterwards. */
+export async function surveySqlite(options: ProgramOptions): Promise<Survey & Files> {
+  await removeCopies();
+  await mkdir(COPIES, { mode: 0o700 });
+  const [excluded, warnings, tables]: [string[], string[], Table[]] = [[], [], []];
+  for await (const path of filesIn(FILES_DIRECTORY)) {
+    options.signal.throwIfAborted();
+    const stats = await databaseStats(path).catch(ignoreMissing);
+    if (!stats) continue;
+    const name = path.slice(FILES_DIRECTORY.length);
+    try {
+      await copy(path, stats, COPIES + name, options);
+      tables.push(...(await tablesOf(COPIES + name, options)));
+      excluded.push(...SUFFIXES.map((suffix) => path + suffix));
+    } catch (error) {
+      if (!existsSync(path)) continue;
+      const { message } = error as Error;
+      if (/disk is full|ENOSPC/.test(message))
+        throw new BackupError('NO_SPACE', `there is no room for a copy of ${name}`);
+      if (!/malformed|not a database|unsupported file format/.test(message))
+        throw new BackupError('DUMP_FAILED', `${name}: ${message.split('\n').at(-1)}`);
+      // A damaged upload must not prevent all backups.
+      await rm(COPIES + name, { force: true });
+      warnings.push(`${name} is a damaged SQLite database, and was saved as an ordinary file.`);
+    }
+  }
+  if (excluded.length === 0) warnings.push("The service's volumes contain no SQLite database.");
+  const volumes = await surveyVolumes(new Set(excluded));
+  const others = volumes.content === 'none' ? 'none' : 'some';
+  const content = contentOf(tables) === 'data' ? 'data' : others;
+  return { ...volumes, names: [...volumes.names, COPIES_NAME], content, warnings };
+}
+
+export async function removeCopies(): Promise<void> {
+  for (const directory of [COPIES, WORK]) await rm(directory, { recursive: true, force: true });
+}
+
+/** Returns undefined if the file is not a database. Names are no guide: they range from `db.sqlite3` to `data`. */
+async function databaseStats(path: string): Promise<Stats | undefined> {
+  const file = await open(path);
+  try {
+    const { buffer } = await file.read(Buffer.alloc(HEADER.length), 0, HEADER.length, 0);
+    return buffer.equals(HEADER) ? await file.stat() : undefined;
+  } finally {
+    await file.close();
+  }
+}
+
+async function copy(
+  path: string,
+  { uid, gid, mode }: Stats,
+  to: string,
+  options: ProgramOptions,
+): Promise<void> {
+  await rm(WORK, { recursive: true, force: true });
+  await mkdir(WORK, { mode: 0o700 });
+  await chown(WORK, uid, gid);
+  // With this mode, a database that was just deleted is not created again.
+  const command = [...SQLITE, `${pathToFileURL(path)}?mode=rw`];
+  // Even a reader creates the -wal and -shm files. As root, SQLite hands them to the owner only a moment later, so
+  // root is reserved for an owner without access to the directory.
+  await run(command, { ...options, input: COPY, uid, gid }).catch((error: Error) => {
+    if (!/unable to open|readonly/.test(error.message)) throw error;
+    return run(command, { ...options, input: COPY });
+  });
+  await mkdir(dirname(to), { recursive: true });
+  await rename(`${WORK}/copy`, to);
+  await chown(to, uid, gid);
+  await chmod(to, mode);
+}
+
+/**
+ * Looks at the root page of each table, because a query may need the app's collations or modules. The shadow tables
+ * of a virtual table do not count, since they have rows even when it is empty.
+ */
+async function tablesOf(database: string, options: ProgramOptions): Promise<Table[]> {
+  const input = `
+    SELECT json_array(name, (SELECT ncell > 0 FROM dbstat WHERE dbstat.name = list.name LIMIT 1))
+    FROM pragma_table_list AS list WHERE type = 'table' AND name NOT GLOB 'sqlite_*';`;
+  const rows = await lines([...SQLITE, `${pathToFileURL(database)}?immutable=1`], { ...options, input });
+  return rows
+    .map((row) => JSON.parse(row))
+    .map(([name, found]) => ({ database, name, hasRows: found === 1 }));
+}
