@@ -6,9 +6,8 @@ import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { BackupError, type BackupErrorCode } from './errors.ts';
 
-export const RUNTIME_PROGRAMS = '/opt/rollcall/bin';
 /** For an image without a suitable shell. */
-export const RUNTIME_SHELL = [`${RUNTIME_PROGRAMS}/busybox`, 'sh'];
+export const RUNTIME_SHELL = ['/opt/rollcall/bin/busybox', 'sh'];
 const KEPT_STDERR = 2_000;
 
 export type Chunks = AsyncIterable<Buffer | string>;

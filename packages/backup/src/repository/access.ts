@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
 import { REPOSITORY_DIRECTORY, type RepositoryConfig, STATE_DIRECTORY } from '../config.ts';
 import { BackupError } from '../errors.ts';
-import { RUNTIME_PROGRAMS } from '../program.ts';
 
 export const CACHE_DIRECTORY = `${STATE_DIRECTORY}/cache`;
 
@@ -45,7 +44,7 @@ export async function prepareAccess(config: RepositoryConfig, directory: string)
       GOMAXPROCS: '2',
       GOGC: '25',
       ...environment,
-      PATH: `${RUNTIME_PROGRAMS}:${process.env.PATH}`,
+      PATH: process.env.PATH,
       RESTIC_REPOSITORY: location.startsWith('/') ? REPOSITORY_DIRECTORY : location,
       RESTIC_PASSWORD: password,
       RESTIC_CACHE_DIR: CACHE_DIRECTORY,
