@@ -4,6 +4,7 @@
  */
 #define _GNU_SOURCE
 #include <err.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <stdio.h>
@@ -13,6 +14,8 @@
 #include "take-sockets.h"
 
 #define OUTDATED_LOCKS "HELD_OUTDATED_LOCKS"
+/* Set if a holder that may be running has not passed its sockets. The handler then does not report ready. */
+#define MISSED "HELD_MISSED"
 
 /* The variable KEPT_PREFIX carries this from one reload to the next. */
 struct kept {
@@ -87,8 +90,10 @@ static void release_outdated(const struct wanted *list, size_t count) {
 
 static bool take(const struct wanted *wanted, struct kept *kept) {
   *kept = (struct kept){.connection = socket(AF_UNIX, SOCK_STREAM, 0), .listeners = {-1, -1}};
+  bool is_stopped = false;
   if (connect(kept->connection, (const struct sockaddr *)&wanted->holder, sizeof wanted->holder) != 0) {
-    warn("the port holder at %s is served once it starts", wanted->holder.sun_path);
+    is_stopped = errno == ECONNREFUSED || errno == ENOENT;
+    warn("the port holder at %s %s", wanted->holder.sun_path, is_stopped ? "is served once it starts" : "is unreachable");
   } else if (receive_listeners(kept->connection, kept->listeners) == 0) {
     warnx("the port holder at %s sent no socket", wanted->holder.sun_path);
   } else {
@@ -98,6 +103,7 @@ static bool take(const struct wanted *wanted, struct kept *kept) {
     setenv(variable_of(wanted->prefix), value, 1);
     return true;
   }
+  if (!is_stopped) setenv(MISSED, "1", 1);
   close(kept->connection);
   return false;
 }
@@ -110,6 +116,7 @@ static const char *family_of(int listener) {
 
 void take_ports(const struct wanted *list, size_t count) {
   release_outdated(list, count);
+  unsetenv(MISSED);
   for (size_t i = 0; i < count; i++) {
     struct kept kept;
     if (list[i].port != 0 || !(find_kept(list[i].prefix, &kept) || take(&list[i], &kept))) continue;

@@ -145,6 +145,29 @@ it('a broken stand-in that a killed command left does not block the next deploy'
   expect(await postsDuring([plain], resume)).toEqual([['200']]);
 });
 
+it("a balancer that cannot take a running holder's socket does not replace one that has it", async () => {
+  const setMode = async (mode: string) => {
+    const { Args } = await holder(cluster.http).inspect();
+    const chmod = ['chmod', mode, String(Args.at(-1))];
+    expect(await execIn(holder(cluster.http), chmod)).toMatchObject({ exitCode: 0 });
+  };
+  const before = await cluster.containers();
+  await setMode('0');
+  const outcomes = await postsDuring([plain], async () => {
+    const command = cluster.start('up', '--balancer-env', 'ROLLCALL_WAIT_SECONDS=8');
+    const status = await until(
+      'the stand-in to try the holders',
+      async () => (await execIn(container('ha-next'), ['cat', '/run/rollcall/status.json'])).stdout,
+      { accept: (text) => text.includes('the balancer is ready for clients') },
+    );
+    command.interrupt();
+    await command.outcome;
+    expect(status).toMatch(/"acceptsHeldPorts": ?false/);
+  }).finally(() => setMode('777'));
+  expect(outcomes).toEqual([['200']]);
+  expect(await cluster.containers()).toEqual(before);
+});
+
 it('clients wait while the balancer restarts', async () => {
   expect(await postsDuring([plain, secure], () => container('ha').restart())).toEqual([['200'], ['200']]);
 });

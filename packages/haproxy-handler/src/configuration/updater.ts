@@ -232,12 +232,13 @@ export class ConfigurationUpdater {
   }
 
   async #accept({ template, text, heldPorts, hasGateway }: Configuration): Promise<void> {
-    const { lastKnownGood } = this.#options;
+    const { haproxy, lastKnownGood } = this.#options;
+    const hasSockets = heldPorts.length > 0 && !(await haproxy.hasMissedHolder());
     // The new template may support backends that the previous one lacked.
     if ((await lastKnownGood.load())?.text !== template.text) this.backends.retryUnavailable();
     this.#trial = undefined;
-    this.#acceptsHeldPorts = heldPorts.length > 0;
-    this.#acceptsGateway = hasGateway;
+    this.#acceptsHeldPorts = hasSockets;
+    this.#acceptsGateway = hasGateway && hasSockets;
     this.#appliesSettings = SETTINGS_RULE.test(text);
     this.#canBuffer = text.includes(NGINX_SOCKET);
     await lastKnownGood.save(template);

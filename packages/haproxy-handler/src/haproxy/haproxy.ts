@@ -104,6 +104,11 @@ export class Haproxy implements LoadBalancer {
     return (await this.#processes()).worker;
   }
 
+  /** take-ports.c sets this variable. */
+  async hasMissedHolder(): Promise<boolean> {
+    return (await this.ask('show env HELD_MISSED')).startsWith('HELD_MISSED=');
+  }
+
   async countStreams(): Promise<number> {
     return countStreams(await this.sessions());
   }

@@ -56,6 +56,10 @@ export class InMemoryHaproxy implements LoadBalancer {
     return this.worker;
   }
 
+  async hasMissedHolder(): Promise<boolean> {
+    return false;
+  }
+
   async countStreams(): Promise<number> {
     const { servers } = this.#state();
     return [...servers.values()].reduce((sum, { inFlight }) => sum + inFlight, this.waiting);

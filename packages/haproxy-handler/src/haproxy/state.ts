@@ -57,6 +57,8 @@ export interface LoadBalancer {
   read(): Promise<HaproxyState>;
   /** The PID of the worker that accepts new connections; undefined if there is none. */
   currentWorker(): Promise<number | undefined>;
+  /** Whether a running port holder has not passed its sockets to the current worker. */
+  hasMissedHolder(): Promise<boolean>;
   /** Counts the client requests and TCP connections in flight across all workers. */
   countStreams(): Promise<number>;
   /** Throws `STEP_REFUSED`, or `SERVER_BUSY` for a delete that has to wait. */
