@@ -1,4 +1,4 @@
-/** Polls the balancer's state and renders the dashboard. */
+/** Polls the states of the balancer and the monitor, and renders the dashboard. */
 
 import { counted, list, note, row, shortened, table } from './elements.js';
 import { matches, matchesHost } from './filter.js';
@@ -6,7 +6,7 @@ import { servicesTable } from './services.js';
 import { filter, onChange, setFilter } from './view.js';
 
 const POLL_INTERVAL_MS = 2000;
-const HOUR_MS = 3_600_000;
+const MINUTE_MS = 60_000;
 
 const select = (selector) => document.querySelector(selector);
 
@@ -17,7 +17,12 @@ function withoutRemovedNodes(state) {
 }
 
 function listProblems({ refused, refusedClaims, templateProblem, redirectProblem, https, services }) {
+  const hosts = (https?.hosts ?? []).filter(({ problem }) => problem);
+  // The balancer knows more about its own certificates.
+  const isKnown = ({ kind, subject }) => kind === 'certificate' && hosts.some(({ host }) => host === subject);
   return [
+    ...(monitor?.error ? ['The monitor is not responding, so no notifications are sent.'] : []),
+    ...(monitor?.problems ?? []).filter((each) => !isKnown(each)).map(({ text }) => text),
     ...(templateProblem ? [`The template is not in use: ${templateProblem}`] : []),
     ...(redirectProblem ? [redirectProblem] : []),
     ...(https?.problem ? [https.problem] : []),
@@ -26,18 +31,29 @@ function listProblems({ refused, refusedClaims, templateProblem, redirectProblem
     ),
     ...refused.map(({ name, reason }) => `${name} was rejected: ${reason}`),
     ...refusedClaims.map(({ service, route, reason }) => `${service}: the route ${route} ${reason}`),
-    ...(https?.hosts ?? []).flatMap(({ host, problem }) =>
-      problem ? [problem.startsWith(host) ? problem : `${host}: ${problem}`] : [],
-    ),
+    ...hosts.map(({ host, problem }) => (problem.startsWith(host) ? problem : `${host}: ${problem}`)),
   ];
 }
 
 const expiry = ({ certificate }) => (certificate ? Date.parse(certificate.expiresAt) : 0);
 
-function timeLeft(expiresAt) {
-  const hours = Math.floor((expiresAt - Date.now()) / HOUR_MS);
-  if (hours < 0) return 'expired';
+function duration(ms) {
+  const minutes = Math.max(0, Math.floor(ms / MINUTE_MS));
+  const hours = Math.floor(minutes / 60);
+  if (hours === 0) return counted(minutes, 'minute');
   return hours < 48 ? counted(hours, 'hour') : counted(Math.floor(hours / 24), 'day');
+}
+
+const timeLeft = (expiresAt) => (expiresAt < Date.now() ? 'expired' : duration(expiresAt - Date.now()));
+
+/** The age is text from here on, so that the page is rendered again when it changes. */
+function withAge({ service, succeededAt }) {
+  return { service, age: succeededAt ? `${duration(Date.now() - succeededAt)} ago` : 'none yet' };
+}
+
+function backupsTable(backups) {
+  const rows = backups.map(({ service, age }) => row(service, age));
+  return table(['Backup', 'Last success'], rows);
 }
 
 function certificatesTable(hosts) {
@@ -62,6 +78,7 @@ function render(state) {
   const focused = document.activeElement?.id;
   document.title = `${node} – Rollcall`;
   select('#balancer').textContent = node;
+  select('#no-monitor').hidden = monitor !== null;
   select('#services').replaceChildren(servicesTable(state));
 
   const problems = listProblems(state);
@@ -70,6 +87,10 @@ function render(state) {
     textContent: counted(problems.length, 'problem'),
   });
   renderSection('problems', problems, problems.filter(matches), list);
+
+  const backups = monitor?.backups ?? [];
+  const matching = backups.filter(({ service }) => matches(service));
+  renderSection('backups', backups, matching, backupsTable);
 
   // Missing certificates come first, followed by those that expire soonest.
   const hosts = (https?.hosts ?? []).toSorted((a, b) => expiry(a) - expiry(b));
@@ -94,6 +115,8 @@ function totals({ services, servers, reloads }) {
 
 let state;
 let stateText;
+/** Its status or `{ error }`; null if the cluster has no monitor. */
+let monitor;
 
 async function poll() {
   try {
@@ -113,7 +136,21 @@ async function poll() {
   setTimeout(poll, POLL_INTERVAL_MS);
 }
 
+/** This has its own loop, so that a monitor that hangs does not delay the rest of the page. */
+async function pollMonitor() {
+  try {
+    const status = await (await fetch('/rollcall/monitor')).json();
+    const before = JSON.stringify(monitor);
+    monitor = status && { ...status, backups: status.backups?.map(withAge) };
+    if (state && JSON.stringify(monitor) !== before) render(state);
+  } catch {
+    // The other loop reports a balancer that does not respond.
+  }
+  setTimeout(pollMonitor, POLL_INTERVAL_MS);
+}
+
 select('#filter').value = filter();
 select('#filter').addEventListener('input', ({ target }) => setFilter(target.value));
 onChange(() => state && render(state));
 poll();
+pollMonitor();
