@@ -80,6 +80,19 @@ export class Job implements RunningRole {
     };
   }
 
+  /** Shortens the status to what `scheduleProblems` needs, so that it fits in a packet. */
+  report() {
+    const { service, schedule } = this.status();
+    if (!schedule) return { service };
+    const runs = schedule.runs
+      .slice(0, schedule.runs[0]?.outcome === 'running' ? 2 : 1)
+      .map(({ scheduledAt: _, ...run }) => ({ ...run, reason: run.reason?.slice(0, 120) }));
+    return {
+      service,
+      schedule: { ...schedule, cron: '', timezone: '', runs, error: schedule.error?.slice(0, 20) },
+    };
+  }
+
   async close(): Promise<void> {
     await this.#scheduler.close();
   }

@@ -103,6 +103,10 @@ export class Worker implements RunningRole {
     };
   }
 
+  report() {
+    return { service: this.#context.config.service, isReady: this.#app.readiness.ready };
+  }
+
   async close(): Promise<void> {
     this.#closing.abort();
     await this.#app.close();

@@ -9,6 +9,7 @@ import { MemoryMonitor } from './memory-monitor.ts';
 import type { NodeFile } from './node-file.ts';
 import { memoryCounters } from './out-of-memory.ts';
 import { EVENT_LOG, HEALTHY_FILE, STATUS_FILE, STOPPING_MARK } from './paths.ts';
+import { reportQuery } from './report.ts';
 import { followsEvents, type Role } from './role.ts';
 import { gossipKey, type Settings } from './settings.ts';
 import type { Signals } from './signals.ts';
@@ -76,6 +77,7 @@ export async function hostRole(
   });
 
   await host.start();
+  cluster.queries.answer(reportQuery, () => host.report());
   signals.handle({
     SIGTERM: (receivedAt) => void host.stop(receivedAt).then(() => process.exit(0)),
     SIGUSR1: () => void host.drain(),

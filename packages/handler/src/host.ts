@@ -17,6 +17,7 @@ import type { Logger } from 'pino';
 import { refreshRole } from './deprecated.ts';
 import type { EventLog } from './event-log.ts';
 import type { MemoryMonitor } from './memory-monitor.ts';
+import { type NodeReport, readDisk } from './report.ts';
 import type { BackendAnnouncement, Before, NodeIdentity, Role, RunningRole } from './role.ts';
 import { AGENT } from './services.ts';
 import { duplicateNameProblem, nodeStatus, type Phase } from './status.ts';
@@ -131,6 +132,16 @@ export class Host {
     this.#parts.log.info('canceling the drain');
     await this.#hook('undrain', () => this.#running?.undrain?.());
     if (!this.#draining && !this.#stopping) this.#setPhase('running');
+  }
+
+  async report(): Promise<NodeReport> {
+    return {
+      isHealthy: this.#problem === undefined,
+      isDrained: this.#draining !== undefined,
+      lastCrash: await this.#parts.services.lastCrash(this.#role.services.map(({ name }) => name)),
+      disk: await readDisk('/'),
+      role: await this.#running?.report?.(),
+    };
   }
 
   refresh(): void {

@@ -1,10 +1,11 @@
 export { readConfig, readValue } from './config.ts';
 export { CONTROL_PORT, type ControlEvent, type ControlRequest, controlMessage } from './control.ts';
 export { EXIT_BAD_CONFIGURATION, HandlerError, type HandlerErrorCode } from './errors.ts';
-export { http } from './http.ts';
+export { getJson, http } from './http.ts';
 export { isMachineBusy } from './machine.ts';
 export { type OutOfMemory, outOfMemorySchema, outOfMemoryText } from './out-of-memory.ts';
 export { HEALTHY_FILE, LIVE_SCANDIR, RUN, STATUS_FILE } from './paths.ts';
+export { type Disk, MONITOR_PORT, type NodeReport, readDisk, reportQuery } from './report.ts';
 export {
   type BackendAnnouncement,
   type Before,

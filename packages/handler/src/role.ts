@@ -109,6 +109,8 @@ export interface RunningRole extends FormerHooks {
    * `context.statusChanged()`.
    */
   status?(): unknown;
+  /** Returns or resolves to JSON data for a monitor, of at most 650 bytes. */
+  report?(): unknown;
   /** Called before the handler exits, while the other s6 services are still running. */
   close?(): Promise<void>;
 }

@@ -148,6 +148,20 @@ export class Supervisor {
     });
   }
 
+  /** Identifies the latest exit of these services that was neither requested nor successful, since their last `up`. */
+  async lastCrash(names: readonly string[]): Promise<string | undefined> {
+    const hasDied = (dir: string) =>
+      statSync(join(dir, 'supervise/death_tally'), { throwIfNoEntry: false })?.size &&
+      !existsSync(join(dir, 'down'));
+    const dirs = names.map((name) => this.#dir(name)).filter(hasDied);
+    // Each line starts with a timestamp.
+    const lines = (await Promise.all(dirs.map((dir) => this.#run('s6-svdt', [dir])))).join('').split('\n');
+    return lines
+      .filter((line) => line && !line.endsWith(' exitcode 0'))
+      .sort()
+      .at(-1);
+  }
+
   /** Returns the status of every service that is in use, sorted by name. */
   async statuses(): Promise<ServiceStatus[]> {
     const isUnused = (name: string) =>
