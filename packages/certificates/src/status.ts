@@ -2,6 +2,7 @@ import { isTopLevelWildcard } from './names.ts';
 import type { HostRecord } from './record.ts';
 import { nextAttemptTime } from './schedule.ts';
 import { type Candidate, isValid } from './selection.ts';
+import { DAY } from './time.ts';
 
 export interface HostStatus {
   readonly host: string;
@@ -16,6 +17,8 @@ export interface HostStatus {
   };
   /** The certificate for clients that do not support the first one's key type. */
   readonly alternative?: { readonly keyType: string; readonly issuer: string; readonly expiresAt: string };
+  /** The certificate is in its last two weeks, and well past the usual time of its renewal. */
+  readonly expiresSoon?: true;
   /** Why there is no valid certificate, or why it is not renewed. */
   readonly problem?: string;
   /** When a failed order is retried, in ISO 8601. */
@@ -60,9 +63,14 @@ export function describeHost(facts: HostFacts, now: number): HostStatus {
     ...(second && {
       alternative: { keyType: second.keyType, issuer: second.issuer, expiresAt: iso(second.expiresAt) },
     }),
+    ...(first && expiresSoon(first, now) && { expiresSoon: true }),
     ...(problems.length > 0 && { problem: problems.join('; ') }),
     ...(isWaiting && { nextTryAt: iso(nextAttemptTime(record, now)) }),
   };
+}
+
+function expiresSoon({ startsAt, expiresAt }: Candidate, now: number): boolean {
+  return expiresAt - now < Math.min(14 * DAY, (expiresAt - startsAt) / 6);
 }
 
 function describeInvalid({ startsAt, expiresAt }: Candidate, now: number): string {

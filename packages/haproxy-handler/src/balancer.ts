@@ -16,6 +16,7 @@ import { areSameForFiles, BalancerFiles } from './files.ts';
 import { IdleWatch, inFlightAt } from './haproxy/idle-watch.ts';
 import { type LoadBalancer, settingsKey } from './haproxy/state.ts';
 import { stopHaproxy } from './haproxy/stop.ts';
+import { closedNames, closedPorts } from './held-ports/closed.ts';
 import { type Gate, NOT_ACCEPTING } from './held-ports/gate.ts';
 import type { NameHolderDirectory } from './held-ports/name-holders.ts';
 import type { PortHolderDirectory } from './held-ports/port-holders.ts';
@@ -46,6 +47,8 @@ const PAUSE_PER_DURATION = 4;
 const WRITE_AFTER_MS = 250;
 /** How long HAProxy's start waits for the member list. The Serf agent attempts to join well within this time. */
 const MEMBERS_TIMEOUT_MS = 10_000;
+/** A report has room for this many holders. */
+const REPORTED_MAX = 8;
 
 export interface BalancerOptions {
   readonly context: Pick<
@@ -201,6 +204,17 @@ export class Balancer implements RunningRole {
       },
       stories: history.all(),
     };
+  }
+
+  async report() {
+    const { context, portHolders, names } = this.#options;
+    // A request for their sockets would keep the holders from rejecting clients.
+    if (this.#isStopping || !this.#reconciler.state.current) return {};
+    const closed = await Promise.all([
+      portHolders ? closedPorts(context.config.heldPorts, portHolders.holders) : [],
+      names ? closedNames(names.holders, nameStatuses(this.#reconciler.state)) : [],
+    ]);
+    return { closed: closed.flat().slice(0, REPORTED_MAX) };
   }
 
   /** The `rate-limit` of each backend that has one; undefined while HAProxy stops. */

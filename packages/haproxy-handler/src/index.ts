@@ -17,6 +17,7 @@ import { EventHistory } from './history/event-history.ts';
 import type { Https } from './https/https.ts';
 import { Lock } from './lock.ts';
 import { Maintenance } from './maintenance.ts';
+import { readMonitorStatus } from './page/monitor-status.ts';
 import { PageServer } from './page/page-server.ts';
 import { listenForPasswords } from './passwords/password-socket.ts';
 import * as paths from './paths.ts';
@@ -222,6 +223,7 @@ async function start(context: Context<BalancerConfig>): Promise<Balancer> {
         responses: responses.list(),
       }),
       responses: (services) => ({ responses: responses.detail(services) }),
+      monitor: () => readMonitorStatus(context.view()),
       rates: () => rates.own,
       metrics: () => metricsText({ requests: requests.services, ...balancer.status() }),
     },

@@ -12,6 +12,7 @@ const log = { debug() {}, info() {}, warn() {}, error() {} };
 const pages = {
   state: () => ({ node: 'ha' }),
   metrics: () => 'up 1\n',
+  monitor: async () => null,
   rates: () => ({}),
   responses: (services: readonly string[]) => services,
 };

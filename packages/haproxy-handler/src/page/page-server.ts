@@ -9,6 +9,8 @@ import { RATES_PATH, type Rates } from '../requests/shared-rates.ts';
 export interface Pages {
   /** The data that the dashboard displays. It is served as JSON. */
   readonly state: () => unknown;
+  /** The status of the app's monitor. It is served as JSON. */
+  readonly monitor: () => Promise<unknown>;
   /** Metrics in the Prometheus text format. */
   readonly metrics: () => string;
   /** Request rates, which other balancers fetch. */
@@ -82,6 +84,8 @@ async function respond(
   response.setHeader('content-security-policy', POLICY);
   const file = FILES[path];
   if (path === '/rollcall/state') return end(response, 'application/json', JSON.stringify(pages.state()));
+  if (path === '/rollcall/monitor')
+    return end(response, 'application/json', JSON.stringify(await pages.monitor()));
   if (path === '/metrics/rollcall') return end(response, 'text/plain; version=0.0.4', pages.metrics());
   if (path === RATES_PATH) return end(response, 'application/json', JSON.stringify(pages.rates()));
   if (path.startsWith(RESPONSES_PATH)) {

@@ -1,4 +1,4 @@
-import { http } from '@rollcall/handler';
+import { getJson } from '@rollcall/handler';
 import type { Log, View } from '@rollcall/membership';
 import * as v from 'valibot';
 import type { Haproxy } from '../haproxy/haproxy.ts';
@@ -16,7 +16,7 @@ const RESPONSE_LENGTH_MAX = 200_000;
 
 /** Each client's requests in the last ten seconds, keyed by `SERVICE|ADDRESS`. */
 export type Rates = Readonly<Record<string, number>>;
-const Rates = v.pipe(v.string(), v.parseJson(), v.record(v.string(), v.pipe(v.number(), v.integer())));
+const Rates = v.record(v.string(), v.pipe(v.number(), v.integer()));
 
 /** The path on the statistics port at which each balancer publishes its rates. */
 export const RATES_PATH = '/rollcall/rates';
@@ -111,24 +111,7 @@ export function sumOf(all: readonly Rates[]): Rates {
 }
 
 /** Resolves to no rates if the balancer does not respond or runs an earlier version. */
-function fetchRates(address: string): Promise<Rates> {
-  return new Promise((resolve) => {
-    const options = { host: address, port: STATS_PORT, path: RATES_PATH, agent: false };
-    const outgoing = http.request(
-      { ...options, signal: AbortSignal.timeout(RESPONSE_TIMEOUT_MS) },
-      (incoming) => {
-        let text = '';
-        incoming.setEncoding('utf8').on('data', (chunk: string) => {
-          text += chunk;
-          if (text.length > RESPONSE_LENGTH_MAX) incoming.destroy();
-        });
-        incoming.on('error', () => undefined).on('close', () => resolve({}));
-        incoming.on('end', () => {
-          const parsed = v.safeParse(Rates, text);
-          resolve(parsed.success ? parsed.output : {});
-        });
-      },
-    );
-    outgoing.on('error', () => resolve({})).end();
-  });
+async function fetchRates(host: string): Promise<Rates> {
+  const limits = { timeoutMs: RESPONSE_TIMEOUT_MS, maxLength: RESPONSE_LENGTH_MAX };
+  return (await getJson({ host, port: STATS_PORT, path: RATES_PATH, ...limits }, Rates)) ?? {};
 }

@@ -12,9 +12,16 @@ run_link() {
   https=$!
   while is_running $http && is_running $https; do
     copy_hosts "$app.hosts" $PORTS/gateway.hosts || echo 'cannot pass the list of hosts to the balancers' >&2
+    copy_time $SHARED/pulse $PORTS/gateway.pulse 2> /dev/null || true
     pause 0.2
   done
   fail $EX_SOFTWARE 'hold-port has exited'
+}
+
+copy_time() {
+  [ -e "$1" ] || return 0
+  [ -e "$2" ] || [ -L "$2" ] || (set -C && true > "$2")
+  if [ "$1" -nt "$2" ] || [ "$1" -ot "$2" ]; then touch -chr "$1" "$2"; fi
 }
 
 # Descriptor 3 is the version that was copied last.

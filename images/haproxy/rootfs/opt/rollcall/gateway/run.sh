@@ -3,6 +3,8 @@
 STOP_SECONDS=30
 # Writes can fail on a full disk, which must not stop a gateway that works.
 RETRY_SECONDS=5
+# A round takes 0.2 s.
+ROUNDS_PER_PULSE=25
 
 run_gateway() {
   is_stopping=false
@@ -20,9 +22,19 @@ run_gateway() {
     is_running $haproxy || fail $EX_SOFTWARE 'HAProxy has exited'
     # The descriptors are the versions that were loaded last.
     if [ ! $TABLE -ef /dev/fd/3 ] || [ ! $MOVED -ef /dev/fd/8 ] || is_any_new $holders; then follow_table; fi
+    round=$(((${round:-0} + 1) % ROUNDS_PER_PULSE))
+    [ $round != 1 ] || pulse
     pause 0.2
   done
   stop_haproxy
+}
+
+# The links pass this file's time on, so that the apps' monitors notice when clients no longer get through.
+pulse() {
+  for holder in ${holders:-}; do
+    s6-ipcclient -l 0 "$PORTS/$holder.gateway/socket" true 2> /dev/null || return 0
+  done
+  true 2> /dev/null > $SHARED/pulse || true
 }
 
 # While the gateway is replaced, two of them change the same files. Runs a command in a subshell, and sets `status`.
