@@ -1,8 +1,9 @@
 FROM rollcall/base
 
+COPY rootfs/ /
 COPY role/ /opt/rollcall/role/
 
-# Compile as root, which owns the code, then switch back to the base image's user.
+# Compile as root, which owns the code. Any user can write to the directory, and a new volume inherits that.
 USER 0:0
-RUN node /opt/rollcall/node_modules/@rollcall/handler/dist/compile.js
+RUN install -d -m 777 /var/lib/rollcall-monitor && node /opt/rollcall/node_modules/@rollcall/handler/dist/compile.js
 USER 7373:7373

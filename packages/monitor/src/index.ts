@@ -8,6 +8,7 @@ export {
   monitorResponse,
   monitorStatus,
 } from './protocol.ts';
+export { role as default } from './role.ts';
 export type { Message } from './webhook/message.ts';
 export {
   type Delivery,

@@ -4,6 +4,8 @@ import * as v from 'valibot';
 /** Takes a `MonitorRequest` as its argument, and prints a `MonitorResponse`, both in JSON. */
 export const MONITOR_PROGRAM = '/opt/rollcall/bin/monitor';
 
+export const QUIET_SECONDS_MAX = 600;
+
 const names = v.array(v.string());
 const port = v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(65_535));
 
@@ -33,7 +35,7 @@ export const expectedSchema = v.object({
 
 export const requestSchema = v.object({
   /** A command is changing the app, so restarts are normal for this long. Repeat it to extend it; 0 ends it. */
-  quietSeconds: v.optional(v.pipe(v.number(), v.minValue(0), v.maxValue(600))),
+  quietSeconds: v.optional(v.pipe(v.number(), v.minValue(0), v.maxValue(QUIET_SECONDS_MAX))),
   /** Everything that should be running. */
   expected: v.optional(expectedSchema),
   /** When backups succeeded outside their schedule, by the service of the backup node. */
@@ -56,18 +58,12 @@ export const problemSchema = v.object({
   since: v.number(),
 });
 
-/** `reason` is a clause, such as "it responded with 404 Not Found". */
-export const failureSchema = v.object({ reason: v.string(), since: v.number() });
-
 export const monitorStatus = v.object({
-  /** Oldest first. */
+  /** The kinds `webhook` and `heartbeat` mean that the last request to that URL has failed. They cause no message. */
   problems: v.array(problemSchema),
   backups: v.array(v.object({ service: v.string(), succeededAt: v.optional(v.number()) })),
   /** The number of messages that wait for the webhook. */
   undelivered: v.number(),
-  /** Each is present if the last attempt failed. */
-  webhookFailure: v.optional(failureSchema),
-  heartbeatFailure: v.optional(failureSchema),
 });
 
 /** The response to an event follows the first attempt to deliver it. */
@@ -79,7 +75,11 @@ export const monitorResponse = v.union([
 export type Expected = v.InferOutput<typeof expectedSchema>;
 export type NodeService = v.InferOutput<typeof nodeService>;
 export type PlainService = v.InferOutput<typeof plainService>;
-export type Failure = v.InferOutput<typeof failureSchema>;
+export type Problem = v.InferOutput<typeof problemSchema>;
 export type MonitorRequest = v.InferOutput<typeof requestSchema>;
 export type MonitorResponse = v.InferOutput<typeof monitorResponse>;
 export type MonitorStatus = v.InferOutput<typeof monitorStatus>;
+
+export function containersOf({ services }: Expected): PlainService['containers'] {
+  return services.flatMap((each) => (each.kind === 'container' ? each.containers : []));
+}

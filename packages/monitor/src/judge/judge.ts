@@ -1,0 +1,119 @@
+/** Decides what an observation means. Nothing in this directory does I/O or reads a clock. */
+import type { Observation } from '../observe/observation.ts';
+import { containersOf, type NodeService } from '../protocol.ts';
+import { type State, withBackups } from '../state.ts';
+import { hasAllBalancers, judgeBalancers } from './balancers.ts';
+import { judgeCertificates } from './certificates.ts';
+import { type Crashes, judgeCrashes, nextCrashes } from './crashes.ts';
+import { judgeDisks } from './disks.ts';
+import { judgeErrors } from './errors.ts';
+import { excused, type Findings } from './finding.ts';
+import { advance, type Notice, type Streaks } from './incidents.ts';
+import { containerInstances, nodeInstances } from './instances.ts';
+import { judgeRuns, scheduleOf } from './runs.ts';
+import { judgeService, wantedCount } from './services.ts';
+
+/** What a monitor remembers only while it runs. */
+export interface Memory {
+  readonly streaks: Streaks;
+  readonly crashes: Crashes;
+  /** By service: for how long nothing else has explained its errors. */
+  readonly calmMs: ReadonlyMap<string, number>;
+}
+
+export const NO_MEMORY: Memory = {
+  streaks: { progress: new Map(), ended: [] },
+  crashes: new Map(),
+  calmMs: new Map(),
+};
+
+export interface Check {
+  readonly seen: Observation;
+  /** A command is changing the app, or the host has just started. */
+  readonly isQuiet: boolean;
+  readonly intervalMs: number;
+}
+
+export function judge(
+  before: State,
+  memory: Memory,
+  check: Check,
+): { state: State; memory: Memory; notices: Notice[] } {
+  const { seen, isQuiet } = check;
+  const state = { ...before, servers: knownServers(before, seen), backups: lastBackups(before, seen) };
+  const { expected } = state;
+  const crashes = nextCrashes(memory.crashes, expected, seen, isQuiet);
+  const availability = [...judgeServices(state, seen, crashes), ...judgeBalancers(expected, seen, crashes)];
+  const calmMs = nextCalm(memory.calmMs, state, availability, check);
+  const findings: Findings = [
+    ['disk', judgeDisks(expected, seen)],
+    ...availability.map(([key, finding]) => [key, excused(finding, isQuiet)] as const),
+    ...[...calmMs].map(([service, ms]) => [`errors:${service}`, judgeErrors(service, ms, seen)] as const),
+    ...ofKind(state, 'job', 'backup').map(
+      (job) => [`runs:${job.service}`, judgeRuns(job, lastBackup(state, job), seen)] as const,
+    ),
+    ...judgeCertificates(expected, seen),
+  ];
+  const { incidents, streaks, notices } = advance(state.incidents, memory.streaks, findings, seen.now);
+  return { state: { ...state, incidents }, memory: { streaks, crashes, calmMs }, notices };
+}
+
+function judgeServices({ expected, servers }: State, seen: Observation, crashes: Crashes): Findings {
+  const routed = seen.nodes.flatMap(({ state }) => state?.services ?? []);
+  const hasLostHost = expected.host !== undefined && !hasAllBalancers(expected, seen);
+  return expected.services.filter(wantedCount).flatMap((wanted): Findings => {
+    const { service } = wanted;
+    const instances =
+      wanted.kind === 'container'
+        ? containerInstances(wanted, servers, seen)
+        : nodeInstances(wanted, expected, seen);
+    const { whole, part } = judgeService(wanted, instances, ({ name }) =>
+      judgeCrashes(service, name, crashes),
+    );
+    const inMaintenance = routed.some((each) => each.service === service && each.inMaintenance);
+    return [
+      [`service:${service}`, inMaintenance ? 'unknown' : whole],
+      [`replicas:${service}`, inMaintenance ? 'unknown' : excused(part, hasLostHost)],
+    ];
+  });
+}
+
+function nextCalm(
+  before: Memory['calmMs'],
+  state: State,
+  availability: Findings,
+  { isQuiet, intervalMs }: Check,
+): Memory['calmMs'] {
+  const findings = new Map(availability);
+  const isUp = (service: string) => (findings.get(`service:${service}`) ?? 'good') === 'good';
+  return new Map(
+    ofKind(state, 'service').map(({ service, dependsOn = [] }) => {
+      const isCalm = !isQuiet && [service, ...dependsOn].every(isUp);
+      // The outage may have lasted until just before the first good check.
+      return [service, isCalm ? (before.get(service) ?? -intervalMs) + intervalMs : -intervalMs];
+    }),
+  );
+}
+
+function knownServers({ expected, servers }: State, { containers }: Observation): string[] {
+  return containersOf(expected)
+    .map(({ id }) => id)
+    .filter((id) => servers.includes(id) || containers.get(id)?.state === 'responding');
+}
+
+function lastBackups(state: State, seen: Observation): State['backups'] {
+  const times = ofKind(state, 'backup').map(
+    (job) => [job.service, scheduleOf(job, seen)?.succeededAt] as const,
+  );
+  return withBackups(state.backups, times);
+}
+
+function lastBackup({ backups }: State, job: NodeService): number | undefined {
+  return backups.find(({ service }) => service === job.service)?.succeededAt;
+}
+
+function ofKind({ expected }: State, ...kinds: NodeService['kind'][]): NodeService[] {
+  return expected.services.flatMap((each) =>
+    each.kind !== 'container' && kinds.includes(each.kind) ? [each] : [],
+  );
+}
