@@ -44,7 +44,7 @@ export async function prepareAccess(config: RepositoryConfig, directory: string)
       GOMAXPROCS: '2',
       GOGC: '25',
       ...environment,
-      PATH: process.env.PATH,
+      PATH: '/opt/rollcall/bin',
       RESTIC_REPOSITORY: location.startsWith('/') ? REPOSITORY_DIRECTORY : location,
       RESTIC_PASSWORD: password,
       RESTIC_CACHE_DIR: CACHE_DIRECTORY,
