@@ -29,7 +29,9 @@ import {
   type Workload,
 } from '@rollcall/deploy';
 import { type ImageHost, multiHostRules } from '@rollcall/drivers';
+import { backupCoverage } from './backup/problems.ts';
 import { balancerSpecs, desiredAppBalancers } from './balancers.ts';
+import { builtInWorkloads } from './built-in.ts';
 import { EXTENSION } from './file/extension.ts';
 import type { Problem } from './file/problems.ts';
 import type { PreparedImage } from './images/images.ts';
@@ -86,7 +88,12 @@ export async function desiredApp(
   });
   const targets = (await Promise.all(resolving)).flat();
   rejectHandovers(targets, containers);
-  const unlisted = serviceKeys(containers).filter((key) => !targets.some((each) => isSameService(each, key)));
+  const coverage = backupCoverage(app, images);
+  project.reject(coverage.problems);
+  for (const note of coverage.notes) host.progress.warn(note);
+  const builtIn = await builtInWorkloads(loaded, [...specs.values()], cluster);
+  const listed = [...targets, ...builtIn.workloads];
+  const unlisted = serviceKeys(containers).filter((key) => !listed.some((each) => isSameService(each, key)));
   const obsolete = unlisted.filter(
     (key) => specs.has(key.service) || containersOf(key, containers).some(({ spec }) => spec?.isFromFile),
   );
@@ -101,16 +108,20 @@ export async function desiredApp(
   return {
     whole: 'deploy',
     previewOf: app.previewOf,
-    workloads: targets.map((each) => ({
-      ...each,
-      spec: next.stamp(each),
-      isUnverified: containersOf(each, containers).some((container) => next.isUnfinished(container)),
-    })),
+    skipsBackups: options['skip-backup'],
+    workloads: [
+      ...targets.map((each) => ({
+        ...each,
+        spec: next.stamp(each),
+        isUnverified: containersOf(each, containers).some((container) => next.isUnfinished(container)),
+      })),
+      ...builtIn.workloads,
+    ],
     obsolete,
     balancers: desired,
     volumes: app.volumes.filter(({ isExternal }) => !isExternal),
     record: fileRecord(loaded, { next, workloads: targets, balancers: desired }, { cluster, history }, host),
-    secrets: completed.secrets,
+    secrets: new Map([...completed.secrets, ...builtIn.secrets]),
     copies: completed.copies,
     dataPaths: dataPaths(loaded.missingData, (service) => fileOwner(service, loaded, images)),
     others: unlisted.filter((key) => !obsolete.includes(key)).map(({ service }) => service),

@@ -1,3 +1,4 @@
+export { repositoryAccess } from './backup/services.ts';
 export { withUsableBind } from './balancers.ts';
 export { Checkout } from './checkout.ts';
 export { desiredApp } from './desired.ts';

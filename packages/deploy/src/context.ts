@@ -54,6 +54,7 @@ export interface RolloutOptions {
   readonly 'ready-limit'?: number;
   readonly watch?: number;
   readonly 'renew-anon-volumes'?: boolean;
+  readonly 'skip-backup'?: boolean;
   /** These override the settings of every service. */
   readonly order?: Order | undefined;
   readonly 'at-a-time'?: number | undefined;

@@ -1,3 +1,22 @@
+export {
+  type Backup,
+  backupsAmong,
+  backupsOff,
+  deployedBackups,
+  requireBackedUp,
+  runningBackups,
+  runningWorkload,
+} from './backups/deployed.ts';
+export { takeBackup } from './backups/operations.ts';
+export { BackupFailure, listSnapshots, openRepository } from './backups/program.ts';
+export {
+  BACKUP_SECRET,
+  backupSpec,
+  dataVolumes,
+  networkService,
+  repositorySpec,
+  SERVER_HOST,
+} from './backups/spec.ts';
 export { appLinesSoFar, newAppLines, nodesWithApp } from './cluster/app-lines.ts';
 export { type BalancerState, readBalancerState } from './cluster/balancer-state.ts';
 export { clientAddressWarnings } from './cluster/client-addresses.ts';
@@ -101,6 +120,7 @@ export type { GatewayRuntime } from './gateway/runtime.ts';
 export { gatewayFor, shareablePorts } from './gateway/site.ts';
 export { all, type Clock, poll, systemClock, type Waiting, within } from './model/async.ts';
 export { type Build, buildText, isCurrent, isNewer } from './model/build.ts';
+export { type BackupEntry, builtInName, isDump } from './model/built-in.ts';
 export { closest, didYouMean } from './model/closest.ts';
 export { composedContainers, parseComposeOrigin } from './model/compose-origin.ts';
 export {

@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { CLUSTER_NAME_SYNTAX, isClusterName, withTag } from '@rollcall/deploy';
 import { multiHostRules } from '@rollcall/drivers';
+import { backupProblems } from '../backup/problems.ts';
 import type { ImageSource } from '../images/images.ts';
 import type { App, AppService } from './app.ts';
 import { compileService, hasStaticAddress } from './compile-service.ts';
@@ -44,6 +45,7 @@ export function compileApp(document: unknown): Compiled {
     ...emptyApp(document),
     ...balancerProblems(cluster),
     ...unsupportedKeys(cluster),
+    ...backupProblems(cluster, Object.keys(definitions)),
     ...compiled.flatMap((each) => each.problems),
     ...unsupportedNames(cluster, Object.keys(definitions)),
     ...(multiHostRules(cluster) ? staticNodeAddresses(services) : []),

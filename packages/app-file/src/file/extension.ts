@@ -11,11 +11,23 @@ import {
 } from '@rollcall/deploy';
 import type { SwarmSettings } from '@rollcall/drivers';
 import * as v from 'valibot';
+import { backupKeys } from '../backup/keys.ts';
 import { mountDecisions, serverDirectory } from '../mounts/decisions.ts';
 import { previewKeys } from '../preview/keys.ts';
 import type { Problem } from './problems.ts';
 import { scheduleKeys } from './schedule.ts';
-import { boolean, integer, isMapping, mapping, mappingAt, port, scalar, text, texts } from './values.ts';
+import {
+  boolean,
+  integer,
+  isMapping,
+  mapping,
+  mappingAt,
+  port,
+  scalar,
+  text,
+  texts,
+  variables,
+} from './values.ts';
 
 export const EXTENSION = 'x-rollcall';
 
@@ -52,10 +64,6 @@ const address = scalar("must be an IP address of the engine's host, 0.0.0.0 or :
 /** An empty value means the default, so that it can depend on the same variable as `host`. */
 const bind = scalar("must be an IP address of the engine's host, 0.0.0.0, :: or all", (given) =>
   given.trim() === '' ? '' : parseBind(given),
-);
-const variables = v.pipe(
-  v.custom(isMapping, 'must be a mapping of names to values'),
-  v.record(v.string(), text),
 );
 
 /** Without a host, the name would be one on Docker Hub. */
@@ -99,6 +107,7 @@ export const clusterExtension = mapping(
     mounts: mountDecisions,
     swarm,
     preview: previewKeys,
+    backup: backupKeys,
     https: boolean,
     http: port,
     'https-port': port,

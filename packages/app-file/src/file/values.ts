@@ -39,6 +39,10 @@ export function scalar<Value>(
 export const text = scalar('must be a single value', (value) => value);
 export const texts = v.array(text, 'must be a list');
 export const textsByName = v.record(v.string(), text);
+export const variables = v.pipe(
+  v.custom(isMapping, 'must be a mapping of names to values'),
+  v.record(v.string(), text),
+);
 
 export const boolean = scalar('must be true or false', (value) => {
   if (/^\s*(true|yes|on|1)\s*$/i.test(value)) return true;

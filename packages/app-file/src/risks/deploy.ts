@@ -49,7 +49,7 @@ export async function deployRisks(
   const dropsProtection = history.app.isProtected && app.cluster.protect === false;
   return [
     ...(await sourceRisks(loaded, plan, history, removals.length > 0)),
-    ...riskyChanges(removals),
+    ...riskyChanges([...removals, ...lostBuiltIns(plan, cluster)]),
     ...(await dataRisks(targets, cluster, { imageVolumes, renewed, left: history.app.left ?? [] })),
     ...portRisks(runningSpecs(cluster), [...startedSpecs(plan), ...balancers.map(({ spec }) => spec)]),
     ...riskyChanges(dropsProtection ? [`${app.name} is no longer protected`] : []),
@@ -66,7 +66,7 @@ export async function rollbackRisks(plan: CheckedPlan, release: number, cluster:
       : [];
   });
   return [
-    ...riskyChanges(removals),
+    ...riskyChanges([...removals, ...lostBuiltIns(plan, cluster)]),
     ...(await dataRisks(workloads, cluster)),
     ...portRisks(runningSpecs(cluster), startedSpecs(plan)),
   ];
@@ -99,7 +99,24 @@ function removedServices({ changes, desired }: CheckedPlan, cluster: Cluster): S
         ? !desired.workloads?.some((each) => each.service === service)
         : role === 'plain' && count === 0,
     )
-    .filter((change) => containersOf(change, containers).some(({ spec }) => !spec?.isJob));
+    .filter((change) =>
+      containersOf(change, containers).some(({ spec }) => !spec?.isJob && !spec?.isBuiltIn),
+    );
+}
+
+/** A built-in service that only changes its name is not lost. */
+function lostBuiltIns(
+  { desired: { workloads = [], obsolete = [] } }: CheckedPlan,
+  cluster: Cluster,
+): string[] {
+  const lossOf = ({ spec }: { readonly spec: Spec | undefined }) => {
+    if (!spec?.isBuiltIn) return [];
+    return spec.backup ? `the backups of ${spec.backup.service} stop` : 'the app is no longer monitored';
+  };
+  const kept = workloads.flatMap(lossOf);
+  return obsolete
+    .flatMap((key) => containersOf(key, cluster.containers).flatMap(lossOf))
+    .filter((text) => !kept.includes(text));
 }
 
 function whyUnlisted(service: string, { files }: Project): string {

@@ -18,6 +18,7 @@ import {
   plainContainers,
   readOverview,
   rejectComposeCluster,
+  runningBackups,
   type ServiceKey,
   type Teardown,
 } from '@rollcall/deploy';
@@ -53,8 +54,11 @@ export async function removeCluster(
   const plain = plainContainers(found).flatMap((each) => each.service ?? []);
   const routed =
     service === undefined ? [] : (await readOverview(found)).services.map((each) => each.service);
+  const backups = runningBackups(found).filter(({ spec }) => spec.backup.service === service);
   const obsolete: ServiceKey[] =
-    service === undefined ? [] : [{ service, role: plain.includes(service) ? 'plain' : 'backend' }];
+    service === undefined
+      ? []
+      : [...backups, { service, role: plain.includes(service) ? 'plain' : 'backend' }];
   const settled: SettledVolume[] = [];
   const report = (...volume: SettledVolume) => settled.push(volume);
   const teardown = { cluster: found, history, networks, service, deletesVolumes: volumes, report };

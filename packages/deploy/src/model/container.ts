@@ -2,6 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { readValue, settings } from '@rollcall/handler';
+import type { BackupEntry } from './built-in.ts';
 import type { ExtraSettings } from './extra-settings.ts';
 import type { Mount } from './mounts.ts';
 import type { RunSettings } from './run-settings.ts';
@@ -63,6 +64,10 @@ export interface Spec extends RunSettings {
   readonly beforeDeploy?: readonly string[];
   /** Plain containers only: it runs to completion. */
   readonly isJob?: true;
+  /** Rollcall has added the service to the app: see built-in.ts. */
+  readonly isBuiltIn?: true;
+  /** Backup nodes only. */
+  readonly backup?: BackupEntry;
   readonly extras?: ExtraSettings;
 }
 

@@ -28,6 +28,8 @@ const EXIT_CODES = {
   NOT_CONFIRMED: EXIT.failed,
   APP_TAKEN: EXIT.failed,
   JOB_FAILED: EXIT.failed,
+  BACKUP_ABSENT: EXIT.failed,
+  BACKUP_FAILED: EXIT.failed,
   PREVIEW_CONFLICT: EXIT.failed,
   RELEASE_UNKNOWN: EXIT.failed,
   DATA_ELSEWHERE: EXIT.failed,

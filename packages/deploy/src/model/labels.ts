@@ -1,4 +1,5 @@
 import * as v from 'valibot';
+import { backupEntry } from './built-in.ts';
 import type { DesiredContainer, FoundContainer, Spec } from './container.ts';
 import type { EngineContainer } from './engine-container.ts';
 import { extraSettings } from './extra-settings.ts';
@@ -53,6 +54,8 @@ export const specSchema = v.object({
   isFromFile: v.exactOptional(v.literal(true)),
   beforeDeploy: v.exactOptional(v.array(v.string())),
   isJob: v.exactOptional(v.literal(true)),
+  isBuiltIn: v.exactOptional(v.literal(true)),
+  backup: v.exactOptional(backupEntry),
   extras: v.exactOptional(extraSettings),
   ...runSettingsEntries,
 });

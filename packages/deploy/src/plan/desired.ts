@@ -35,6 +35,8 @@ export interface DesiredApp {
    * Otherwise, all workloads start together with the balancers.
    */
   readonly whole?: 'deploy' | 'rollback';
+  /** Neither takes a backup nor waits for one. */
+  readonly skipsBackups?: boolean | undefined;
   /** Also waits for the balancers, and for those nodes of the workloads that need no change. */
   readonly awaitsAll?: boolean;
   /** Other secrets are taken from the existing containers. */

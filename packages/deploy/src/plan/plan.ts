@@ -1,3 +1,4 @@
+import { planRepositoryCheck, withBackups } from '../backups/plan.ts';
 import { finishJobs } from '../execute/job.ts';
 import { createNetwork, ensureIpv6Network } from '../execute/networks.ts';
 import { all } from '../model/async.ts';
@@ -77,13 +78,14 @@ export function plan(
 
   const changes = changesIn(main);
   return asPlan([
+    ...planRepositoryCheck(planning),
     ...(scheduler?.prepare() ?? []),
     ...(record
       ? [{ operations: [call('begin', () => record.begin(changes))], release: 'begin' as const }]
       : []),
     ...networks.subnets,
     ...(changes.length > 0
-      ? [...preparation(main, changing, planning), ...main, ...volumeReport(planning)]
+      ? [...preparation(main, changing, planning), ...withBackups(main, planning), ...volumeReport(planning)]
       : main),
     ...(record
       ? [{ operations: [call('commit', (context) => record.commit(context))], release: 'commit' as const }]

@@ -1,5 +1,6 @@
 /** Plans the changes of the balancers and the services, in their order. */
 
+import { planLateTrials } from '../backups/plan.ts';
 import { forgetService } from '../execute/forget-service.ts';
 import { runHook } from '../execute/job.ts';
 import { disconnectApps } from '../execute/networks.ts';
@@ -71,7 +72,7 @@ export function planServices(differing: readonly ServiceChange[], planning: Plan
       steps: planStage(part, changes, part.balancers && !hasBalancer ? naming.first() : [], planning).map(
         (step) => ({ ...step, awaitingRoutes }),
       ),
-      workloads: part.workloads,
+      workloads: part.workloads.filter(({ spec }) => !spec.isBuiltIn),
       isJob: part.workloads.some(({ spec }) => spec.isJob),
       ...(part.workloads[0]?.role === 'plain' && { group }),
     }));
@@ -79,7 +80,11 @@ export function planServices(differing: readonly ServiceChange[], planning: Plan
       ...naming.handOver(each),
       ...removeService(each, 'replaced', planning),
     ]);
-    return [{ steps: making, workloads: [] }, ...parts, { steps: yielding, workloads: [] }];
+    return [
+      { steps: [...making, ...planLateTrials(stage.workloads, planning)], workloads: [] },
+      ...parts,
+      { steps: yielding, workloads: [] },
+    ];
   });
   const steps = inTurns(branches, workloads, observed.containers);
   return [

@@ -12,7 +12,7 @@ export type Stage = ChangeStage | { readonly hookOf: Workload };
 
 /**
  * Hooks and jobs run as early as their dependencies allow, so that no node has been replaced if one fails. Everything
- * else follows in `depends_on` order.
+ * else follows in `depends_on` order. Built-in services come last, so that a failed deploy leaves them as they are.
  *
  * @param hasBalancer a suitable balancer is running. Replacing it can wait, but the first one is needed at once.
  * @param runsHooks false for a rollback
@@ -53,7 +53,11 @@ export function planStages(
     return [...before, ...(hasHook ? [{ hookOf: workload }] : take((each) => each === workload))];
   });
   const balancers: Stage = { workloads: [], balancers: true };
-  return [...(hasBalancer ? [...early, balancers] : [balancers, ...early]), ...take(() => true)];
+  return [
+    ...(hasBalancer ? [...early, balancers] : [balancers, ...early]),
+    ...take(({ spec }) => !spec.isBuiltIn),
+    ...take(() => true),
+  ];
 }
 
 /** Groups services so that each depends only on those in earlier groups. */

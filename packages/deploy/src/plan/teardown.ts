@@ -42,7 +42,9 @@ export function planTeardown(teardown: Teardown, serviceRemoval: readonly Step[]
 }
 
 export function removedBy({ cluster, service }: Teardown): FoundContainer[] {
-  return allContainers(cluster).filter((each) => service === undefined || each.service === service);
+  return allContainers(cluster).filter(
+    (each) => service === undefined || [each.service, each.spec?.backup?.service].includes(service),
+  );
 }
 
 /** The volumes that only the removed containers mount, except for those that the user manages. */
@@ -137,7 +139,9 @@ function roleRemoval(
 /** Lets the next deploy notice that a service does not return to its volumes. */
 async function recordLeftData(teardown: Teardown): Promise<void> {
   const { history, deletesVolumes } = teardown;
-  const removed = removedBy(teardown).filter(({ spec }) => spec?.isFromFile && !spec.isJob);
+  const removed = removedBy(teardown).filter(
+    ({ spec }) => spec?.isFromFile && !spec.isJob && !spec.isBuiltIn,
+  );
   const external = externalVolumes(removed);
   const volumes = removed
     .flatMap(({ service = '', ...container }) =>

@@ -10,7 +10,7 @@ import { containersOf, type Workload } from './workload.ts';
 
 export interface Branch {
   readonly steps: readonly Step[];
-  /** Empty for the balancers and for removals, which overlap with nothing. */
+  /** Empty for the balancers, built-in services and removals, which overlap with nothing. */
   readonly workloads: readonly Workload[];
   /** It runs a job or a `before-deploy`, for which everything later waits. */
   readonly isJob?: boolean;

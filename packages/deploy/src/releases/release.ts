@@ -90,9 +90,9 @@ export const releaseFile: v.GenericSchema<string, Release> = v.pipe(
   }),
 );
 
-/** Jobs have done their work, so they are not part of a release. */
+/** Jobs have done their work, so they are not part of a release. Nor are built-in services. */
 export function releasedContainers(containers: readonly FoundContainer[]): FoundContainer[] {
-  return containers.filter(({ spec }) => spec !== undefined && !spec.isJob);
+  return containers.filter(({ spec }) => spec !== undefined && !spec.isJob && !spec.isBuiltIn);
 }
 
 /** Whether a container is as a release recorded it. A rollback may have given it the image's release name. */

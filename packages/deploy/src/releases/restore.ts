@@ -1,6 +1,7 @@
 /** Plans the return of a cluster to a release. */
 
 import { isDeepStrictEqual } from 'node:util';
+import { followingBackups } from '../backups/deployed.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { finishedIds } from '../cluster/finished.ts';
 import { halfReplaced } from '../cluster/overview/unfinished.ts';
@@ -88,9 +89,10 @@ export async function planRestoration(
     (key) => ![...workloads, ...staying].some((each) => isSameService(each, key)),
   );
   const changes = planChanges(workloads, obsolete, containers);
+  const backups = followingBackups(workloads, obsolete, cluster);
   return {
-    workloads: workloads.map((workload) => awaitingOnlyChanges(workload, changes)),
-    obsolete,
+    workloads: [...workloads.map((workload) => awaitingOnlyChanges(workload, changes)), ...backups.workloads],
+    obsolete: [...backups.obsolete, ...obsolete],
     differing: changes.filter(({ action }) => action !== 'start'),
     secrets: new Map(
       Object.entries(release.secrets).map(([version, text]) => [version, Buffer.from(text, 'base64')]),

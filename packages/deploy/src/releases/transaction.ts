@@ -1,6 +1,7 @@
 /** Ties a change of the containers to the release history. */
 
 import { isDeepStrictEqual } from 'node:util';
+import { backupsAmong, runningBackups } from '../backups/deployed.ts';
 import { type Cluster, readCluster } from '../cluster/cluster.ts';
 import { clearPending, markPending, pendingRelease } from '../cluster/pending.ts';
 import { KEPT_ADVICE } from '../execute/start.ts';
@@ -8,7 +9,7 @@ import { CliError } from '../model/errors.ts';
 import { msg, suggest, type Text } from '../model/message.ts';
 import { nameHolders } from '../model/name-holders.ts';
 import type { Progress } from '../model/progress.ts';
-import { allDependencies, serviceChanges } from '../plan/changes.ts';
+import { allDependencies, isDeployed, planChanges, serviceChanges } from '../plan/changes.ts';
 import type { DesiredApp, Failure, ReleaseRecord } from '../plan/desired.ts';
 import {
   containersOf,
@@ -118,7 +119,14 @@ async function returnTo(
   // An earlier, interrupted deploy may have changed more of the app. Services outside the app are left alone.
   const fromFile = serviceKeys(serviceContainers(before).filter(({ spec }) => spec?.isFromFile));
   const affected = [...serviceChanges(changes), ...fromFile];
-  const differing = restoration.differing.filter((key) => affected.some((each) => isSameService(each, key)));
+  // A database may have kept its new image, which needs a new client.
+  const changed = planChanges(backupsAmong(restoration.workloads), [], now.containers).filter(isDeployed);
+  const orphaned = runningBackups(now).filter((each) =>
+    restoration.obsolete.some((key) => isSameService(key, each)),
+  );
+  const differing = [...restoration.differing, ...changed, ...orphaned].filter((key) =>
+    affected.some((each) => isSameService(each, key)),
+  );
   const isDiffering = (key: ServiceKey) => differing.some((each) => isSameService(each, key));
   if (differing.length > 0) {
     progress.note(

@@ -47,7 +47,9 @@ export async function dataRisks(
   cluster: Cluster,
   options: DataOptions = {},
 ): Promise<Risk[]> {
-  const lasting = targets.filter(({ role, count, spec }) => !spec.isJob && (count > 0 || role === 'backend'));
+  const lasting = targets.filter(
+    ({ role, count, spec }) => !spec.isJob && !spec.isBuiltIn && (count > 0 || role === 'backend'),
+  );
   const containers = serviceContainers(cluster);
   const reading = lasting.map(async (target) => {
     const { service, spec } = target;
@@ -64,7 +66,7 @@ export async function dataRisks(
   return riskyChanges([...changes.flatMap(hiddenData), ...sharedData(changes.filter(mayBeDatabase))]);
 }
 
-function mayBeDatabase({ role, spec: { routes = [] } }: Target): boolean {
+export function mayBeDatabase({ role, spec: { routes = [] } }: Target): boolean {
   return role === 'plain' || routes.some((route) => tcpPortOf(route) !== undefined);
 }
 

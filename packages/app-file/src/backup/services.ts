@@ -1,0 +1,139 @@
+/** Turns `x-rollcall.backup` into built-in services. */
+import { readFile } from 'node:fs/promises';
+import {
+  type BackupConfig,
+  REPOSITORY_DIRECTORY,
+  type RepositoryConfig,
+  type Source,
+} from '@rollcall/backup';
+import {
+  BACKUP_SECRET,
+  type BackupEntry,
+  backupSpec,
+  builtInName,
+  CERTIFICATE_STORE,
+  networkService,
+  repositorySpec,
+  SERVER_HOST,
+  type SecretTexts,
+  type Spec,
+  scheduleVariables,
+} from '@rollcall/deploy';
+import { certificatesVolume } from '@rollcall/drivers';
+import type { BuiltIn } from '../built-in.ts';
+import type { App } from '../file/app.ts';
+import { EXTENSION } from '../file/extension.ts';
+import type { Project } from '../file/project.ts';
+import { withoutEmpty } from '../file/values.ts';
+import { localPath } from '../mounts/sources.ts';
+import { type BackupKeys, CERTIFICATES } from './keys.ts';
+
+const DEFAULT_SCHEDULE = '0 3 * * *';
+const DEFAULT_KEEP = { daily: 7, weekly: 4, monthly: 6 };
+const DEFAULT_TIMEOUT_SECONDS = 6 * 3600;
+/** restic needs this time to remove its lock. */
+const GRACE_SECONDS = 30;
+
+type Files = Pick<Project, 'directory' | 'reject'>;
+
+/**
+ * @param specs those of the app's services
+ * @param taken the names that a built-in service cannot have
+ * @throws CliError `APP_FILE_INVALID`
+ */
+export async function backupServices(
+  app: App,
+  project: Files,
+  specs: readonly Spec[],
+  taken: readonly string[],
+): Promise<BuiltIn[]> {
+  const { backup: keys, https } = app.cluster;
+  if (!keys?.repository) return [];
+  const {
+    schedule: cron = DEFAULT_SCHEDULE,
+    timezone,
+    timeout: timeoutSeconds = DEFAULT_TIMEOUT_SECONDS,
+    keep = DEFAULT_KEEP,
+  } = keys;
+  const repository = await readRepository(keys, project);
+  const env = scheduleVariables({ cron, timezone, timeoutSeconds, graceSeconds: GRACE_SECONDS });
+  const base = repositorySpec({ env, ...repositoryRoute(repository) });
+  const builtIn = (backup: BackupEntry, source: Source, target: Spec): BuiltIn => {
+    const own = { ...base, service: builtInName(`backup-${backup.service}`, taken), backup };
+    const config = { app: app.name, service: backup.service, repository, keep: withoutEmpty(keep), source };
+    return { spec: backupSpec(own, target, specs, app.name), files: configFile(config) };
+  };
+  const services = Object.entries(keys.services ?? {}).flatMap(([service, entry]) => {
+    const target = specs.find((each) => each.service === service);
+    if (!target || entry.kind === 'none') return [];
+    const source = entry.kind === 'custom' ? entry : namedSource(entry.kind, target);
+    return [builtIn({ service, kind: entry.kind }, source, target)];
+  });
+  if (!https) return services;
+  const volumes = { [CERTIFICATE_STORE]: `${certificatesVolume(app.name)}:${CERTIFICATE_STORE}` };
+  return [
+    ...services,
+    builtIn({ service: CERTIFICATES, kind: 'certificates' }, { kind: 'volumes' }, { ...base, volumes }),
+  ];
+}
+
+/** What `listSnapshots` needs for an app that is not deployed; undefined if its backups are off. */
+export async function repositoryAccess(
+  app: App,
+  project: Files,
+): Promise<{ spec: Spec; secrets: SecretTexts } | undefined> {
+  if (!app.cluster.backup?.repository) return undefined;
+  const repository = await readRepository(app.cluster.backup, project);
+  return {
+    spec: repositorySpec({ ...repositoryRoute(repository), secrets: { [BACKUP_SECRET]: BACKUP_SECRET } }),
+    // A list covers all services.
+    secrets: configFile({
+      app: app.name,
+      service: app.name,
+      repository,
+      keep: {},
+      source: { kind: 'volumes' },
+    }),
+  };
+}
+
+function configFile(config: BackupConfig): Map<string, Buffer> {
+  return new Map([[BACKUP_SECRET, Buffer.from(JSON.stringify(config))]]);
+}
+
+function repositoryRoute({ location }: RepositoryConfig): Pick<Spec, 'volumes' | 'hosts'> {
+  if (location.startsWith('/'))
+    return { volumes: { [REPOSITORY_DIRECTORY]: `${location}:${REPOSITORY_DIRECTORY}` } };
+  return location.includes(SERVER_HOST) ? { hosts: { [SERVER_HOST]: ['host-gateway'] } } : {};
+}
+
+function namedSource(kind: Exclude<Source['kind'], 'custom'>, target: Spec): Source {
+  if (kind === 'volumes' || kind === 'sqlite') return { kind };
+  const options = (target.command ?? [])
+    .join(' ')
+    .matchAll(/(?:^| )(?:-[pP] ?|--port[= ]|-c ?port=)(\d+)(?= |$)/g);
+  const port = [...options].at(-1)?.[1];
+  return { kind, host: networkService(target), ...(port && { port: Number(port) }) };
+}
+
+async function readRepository(keys: BackupKeys, project: Files): Promise<RepositoryConfig> {
+  const read = async (key: 'ssh-key' | 'known-hosts' | 'ca', content: RegExp, what: string) => {
+    const value = keys[key]?.trim();
+    if (!value) return undefined;
+    const text = content.test(value)
+      ? value
+      : await readFile(localPath(value, project.directory), 'utf8').catch(() => '');
+    const reason = `must be ${what}, or the path of a readable file with that content`;
+    if (!content.test(text)) project.reject([{ path: [EXTENSION, 'backup', key], reason }]);
+    // OpenSSH rejects a key with a BOM, with CRLF, or without a final line ending.
+    return `${text.trim().replaceAll('\r\n', '\n')}\n`;
+  };
+  const { repository: location = '', password = '', environment } = keys;
+  const optional = {
+    environment,
+    sshKey: await read('ssh-key', /-BEGIN [A-Z ]*PRIVATE KEY-/, 'a private key'),
+    knownHosts: await read('known-hosts', /\S[ \t]+\S+[ \t]+AAAA/, 'the output of ssh-keyscan'),
+    ca: await read('ca', /-BEGIN CERTIFICATE-/, 'a PEM certificate'),
+  };
+  return { location, password, ...withoutEmpty(optional) };
+}

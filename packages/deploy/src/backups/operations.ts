@@ -1,0 +1,137 @@
+/** The operations that backups add to a plan. */
+import { isDeepStrictEqual } from 'node:util';
+import { CONFIG_FILE, type Snapshot } from '@rollcall/backup';
+import type { ExecConnection } from '@rollcall/docker';
+import type { DeployContext } from '../context.ts';
+import type { StepContext } from '../execute/step-context.ts';
+import { isDump } from '../model/built-in.ts';
+import type { FoundContainer } from '../model/container.ts';
+import { CliError } from '../model/errors.ts';
+import { BACKUP_PROGRAM } from '../model/own-images.ts';
+import { containersOf, serviceContainers } from '../plan/workload.ts';
+import { runningImageId } from '../releases/running-image.ts';
+import { type Backup, runningWorkload } from './deployed.ts';
+import { BackupFailure, openRepository, runBackupProgram } from './program.ts';
+import { BACKUP_SECRET, type BackupSpec, backupSpec } from './spec.ts';
+
+const FOR_DEPLOY = ['--reason', 'deploy'];
+const SKIP_ADVICE = 'To deploy without this backup, add --skip-backup.';
+
+/** @throws BackupFailure */
+export async function takeBackup(
+  template: { readonly spec: BackupSpec; readonly imageId: string },
+  options: readonly string[],
+  context: DeployContext,
+): Promise<Snapshot> {
+  const { progress } = context;
+  const { service } = template.spec.backup;
+  progress.waiting(`the backup of ${service}`);
+  const { snapshot, warnings } = await runBackupProgram(template, 'backup', options, context);
+  progress.done(service, `backed up as ${snapshot.id.slice(0, 8)}`);
+  for (const warning of warnings) progress.warn(`${service}: ${warning}`);
+  return snapshot;
+}
+
+/** Opens or creates the repository, unless a backup node already uses it. @throws CliError `BACKUP_FAILED` */
+export async function verifyRepository(backup: Backup, context: StepContext): Promise<void> {
+  const { progress, containers } = context;
+  if (await hasSameRepository(backup, containers, context)) return;
+  progress.waiting('the backup repository');
+  const { isCreated } = await openRepository('verify', backup.spec, context).catch(
+    advising('Nothing was changed.'),
+  );
+  progress.done(
+    'backups',
+    isCreated
+      ? 'repository created; keep its password in a safe place, because nothing else opens it'
+      : 'repository opened',
+  );
+}
+
+async function hasSameRepository(
+  { spec }: Backup,
+  nodes: readonly FoundContainer[],
+  { engine, secrets }: DeployContext,
+): Promise<boolean> {
+  const wanted = JSON.parse(String(secrets.get(spec.secrets?.[BACKUP_SECRET] ?? ''))).repository;
+  for (const { id } of nodes.filter((each) => each.spec?.backup)) {
+    const config = await engine.readFile(id, CONFIG_FILE);
+    if (config && isDeepStrictEqual(JSON.parse(config).repository, wanted)) return true;
+  }
+  return false;
+}
+
+/** Finds a wrong login or command now. Trouble with a repository that worked before is only a warning. */
+export async function tryNewBackup(backup: Backup, context: StepContext): Promise<void> {
+  const isKnown = await hasSameRepository(backup, containersOf(backup, context.containers), context);
+  try {
+    await takeBackup({ ...backup, imageId: await context.imageOf(backup) }, FOR_DEPLOY, context);
+  } catch (error) {
+    if (!(error instanceof BackupFailure)) throw error;
+    if (!isKnown || error.reason === 'DUMP_FAILED') throw error.withAdvice(SKIP_ADVICE);
+    context.progress.warn(`${error.message}. The deploy continues.`);
+  }
+}
+
+/** Backs up a service with the client, login and volumes that it has before the deploy. */
+export async function backUpOldImage(backup: Backup, context: StepContext): Promise<void> {
+  const { service, kind } = backup.spec.backup;
+  const old = runningWorkload(service, context);
+  if (!old)
+    throw new CliError('BACKUP_FAILED', `${service} has an unreadable label`, { advice: SKIP_ADVICE });
+  const containers = serviceContainers(context);
+  const spec = backupSpec(
+    backup.spec,
+    old.spec,
+    containers.flatMap((each) => each.spec ?? []),
+    context.name,
+  );
+  const resolve = async () => {
+    if (!isDump(kind)) return await context.imageOf(backup);
+    const node = runningWorkload(backup.service, context);
+    if (node?.spec.image === spec.image) return node.imageId;
+    // A pull or a build may have moved the name to the new image.
+    const hasName = await runningImageId(containersOf(old, containers), spec.image, context.engine);
+    return await context.imageOf({
+      role: 'backend',
+      spec: { ...spec, image: hasName ? spec.image : old.imageId },
+      imageId: undefined,
+    });
+  };
+  await resolve()
+    .then((imageId) => takeBackup({ spec, imageId }, FOR_DEPLOY, context))
+    .catch(advising(`${service} keeps its image. ${SKIP_ADVICE}`));
+}
+
+function advising(advice: string) {
+  return (error: unknown): never => {
+    throw error instanceof CliError ? error.withAdvice(advice) : error;
+  };
+}
+
+/** Holds the locks of the nodes' schedules, so that a due backup starts late. They are free again if the CLI dies. */
+export class BackupHold {
+  readonly #nodes: readonly FoundContainer[];
+  readonly #connections: ExecConnection[] = [];
+
+  constructor(nodes: readonly FoundContainer[]) {
+    // The nodes of one service share a lock.
+    this.#nodes = [...new Map(nodes.map((each) => [each.service, each])).values()];
+  }
+
+  /** Resolves when their current backups have finished. */
+  async take({ engine, progress, signal }: DeployContext): Promise<void> {
+    signal.addEventListener('abort', () => this.release(), { once: true });
+    for (const { id, spec } of this.#nodes) {
+      progress.waiting(`a running backup of ${spec?.backup?.service}`);
+      const connection = await engine.openExec(id, [BACKUP_PROGRAM, 'hold']);
+      if (connection) this.#connections.push(connection);
+      signal.throwIfAborted();
+      await connection?.output[Symbol.asyncIterator]().next();
+    }
+  }
+
+  release(): void {
+    for (const connection of this.#connections.splice(0)) connection.close();
+  }
+}

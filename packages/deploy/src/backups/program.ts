@@ -1,0 +1,142 @@
+/** Runs the program of `@rollcall/backup` in one-off containers. */
+
+import { randomBytes } from 'node:crypto';
+import {
+  BACKUP_ERRORS,
+  type BackupErrorCode,
+  parseOutcome,
+  REPOSITORY_DIRECTORY,
+  type Result,
+  type Subcommand,
+} from '@rollcall/backup';
+import type { DeployContext } from '../context.ts';
+import type { DriverContext } from '../driver.ts';
+import { createOneOff } from '../execute/containers.ts';
+import type { StepContext } from '../execute/step-context.ts';
+import type { DesiredContainer, Spec } from '../model/container.ts';
+import { CliError } from '../model/errors.ts';
+import { msg, suggest, type Text } from '../model/message.ts';
+import { volumeSource } from '../model/mounts.ts';
+import { BACKUP_PROGRAM } from '../model/own-images.ts';
+import { repositorySpec } from './spec.ts';
+
+type Template = Pick<DesiredContainer, 'spec' | 'imageId'>;
+
+const DETAIL_LINES_MAX = 15;
+
+export class BackupFailure extends CliError {
+  readonly reason: BackupErrorCode;
+
+  /** @param output the program's message, which quotes other programs */
+  constructor(subcommand: Subcommand, service: string | undefined, reason: BackupErrorCode, output: string) {
+    const cause = BACKUP_ERRORS[reason];
+    const details = (output.startsWith(cause) ? output.slice(cause.length + 1) : output)
+      .split('\n')
+      .map((line) => line.replace(/\p{Cc}/gu, ' ').trim())
+      .filter(Boolean);
+    const what =
+      subcommand === 'backup'
+        ? `the backup of ${service} failed`
+        : `cannot use the backups${service ? ` of ${service}` : ''}`;
+    super('BACKUP_FAILED', `${what}: ${cause}`, {
+      advice: [...details.slice(-DETAIL_LINES_MAX).map((line) => `  ${line}`), ...adviceFor(reason, service)],
+    });
+    this.reason = reason;
+  }
+}
+
+function adviceFor(reason: BackupErrorCode, service = 'SERVICE'): Text[] {
+  const force = suggest(`backup ${service} --force`);
+  const choice = msg`To get the saved data back, run ${suggest(`restore ${service}`)}. If this server has the right data, run ${force}.`;
+  const advice: Partial<Record<BackupErrorCode, Text>> = {
+    WRONG_PASSWORD:
+      "Check x-rollcall.backup.password. To change a repository's password, run `restic key add` first.",
+    UNREACHABLE:
+      'Check x-rollcall.backup.repository. Containers on the server must be able to connect to it.',
+    ACCESS_DENIED: 'Check the credentials under x-rollcall.backup, and their permissions.',
+    UNTRUSTED: 'Check x-rollcall.backup.ca, or known-hosts for SFTP.',
+    NO_REPOSITORY: msg`If it was deleted on purpose, ${force} creates a new one.`,
+    LOCKED: 'Try again when the other restic command has finished.',
+    NO_SPACE: 'Free some space in the repository or on the server.',
+    DUMP_FAILED: `Check that ${service} is running, and that it accepts the login in its environment.`,
+    FOREIGN_HISTORY: choice,
+    BECAME_EMPTY: choice,
+  };
+  return [advice[reason] ?? []].flat();
+}
+
+/** Runs the program until it exits, or stops it on an interruption. The engine removes its container. */
+export async function startBackupProgram(
+  { spec, imageId }: Template,
+  args: readonly string[],
+  context: DeployContext,
+): Promise<{ exitCode: number; output: string }> {
+  const { engine, signal } = context;
+  const id = await createOneOff(
+    {
+      node: `backup-run-${randomBytes(4).toString('hex')}`,
+      role: 'backend',
+      spec: { ...spec, entrypoint: '' },
+      imageId,
+      oneOff: { command: [BACKUP_PROGRAM, ...args], attachment: { hasTerminal: false, holder: '' } },
+    },
+    context,
+  );
+  // restic removes its lock when it is stopped. If the engine fails, so does the output below.
+  const stop = () => void engine.stop(id).catch(() => {});
+  try {
+    const program = await engine.processes.start(id, { hasTerminal: false, signal });
+    signal.addEventListener('abort', stop);
+    if (signal.aborted) stop();
+    const chunks = { stdout: [] as Buffer[], stderr: [] as Buffer[] };
+    for await (const { stream, bytes } of program.output) chunks[stream].push(bytes);
+    const exitCode = await program.exitCode();
+    signal.throwIfAborted();
+    return { exitCode, output: `${Buffer.concat(chunks.stderr)}\n${Buffer.concat(chunks.stdout)}`.trim() };
+  } catch (error) {
+    await engine.remove(id);
+    throw error;
+  } finally {
+    signal.removeEventListener('abort', stop);
+  }
+}
+
+/** @throws BackupFailure */
+export async function runBackupProgram<S extends Subcommand>(
+  template: Template,
+  subcommand: S,
+  args: readonly string[],
+  context: DeployContext,
+): Promise<Result<S>> {
+  const { exitCode, output } = await startBackupProgram(template, [subcommand, ...args, '--json'], context);
+  const outcome = parseOutcome(subcommand, output);
+  if (outcome && 'result' in outcome) return outcome.result;
+  const { code = 'FAILED', message = `${output}\nIt exited with code ${exitCode}.` } = outcome?.error ?? {};
+  throw new BackupFailure(subcommand, template.spec.backup?.service, code, message);
+}
+
+/** Runs a subcommand that only concerns the repository. It needs no cluster. @throws BackupFailure */
+export async function openRepository<S extends 'list' | 'verify'>(
+  subcommand: S,
+  backup: Spec,
+  context: DriverContext | StepContext,
+): Promise<Result<S>> {
+  const spec = {
+    ...repositorySpec(backup),
+    ...(!(await context.engine.network(context.name)) && {
+      extras: { hostConfig: { NetworkMode: 'bridge' } },
+    }),
+  };
+  const image = { role: 'plain', spec, imageId: undefined } as const;
+  const imageId = await ('imageOf' in context ? context.imageOf(image) : context.driver.imageFor(image));
+  return await runBackupProgram({ spec, imageId }, subcommand, [], context);
+}
+
+/** Lists the app's snapshots, newest first. It changes nothing. @throws BackupFailure */
+export async function listSnapshots(backup: Spec, context: DriverContext): Promise<Result<'list'>> {
+  const directory = volumeSource(backup.volumes?.[REPOSITORY_DIRECTORY] ?? '');
+  // A mount would create it.
+  if (directory && !(await context.engine.hostFiles.exists(directory)))
+    return { exists: false, snapshots: [] };
+  return await openRepository('list', backup, context);
+}
