@@ -107,7 +107,14 @@ export type {
 export { parsePlatform } from './engine/platform.ts';
 export type { AttachedProcess, ExecOptions, Processes } from './engine/processes.ts';
 export type { VolumeDefinition, VolumeFiles, VolumeStore } from './engine/volume-store.ts';
-export { isWrapped, MADE_FROM, parseWrapLabel, type WrapLabel, wrapLabels } from './engine/wrap-label.ts';
+export {
+  isWrapped,
+  MADE_FROM,
+  parseWrapLabel,
+  runtimeOf,
+  type WrapLabel,
+  wrapLabels,
+} from './engine/wrap-label.ts';
 export { OTHERS_SERVE } from './execute/balancer-state.ts';
 export { createOneOff, refreshed } from './execute/containers.ts';
 export type { DrainResult } from './execute/drain.ts';
@@ -268,7 +275,15 @@ export {
   TERMINAL_LABEL,
 } from './model/one-off.ts';
 export { ORDERS, type Order } from './model/order.ts';
-export { buildOf, isInUse, ownName, shortName, TITLE } from './model/own-images.ts';
+export {
+  BACKUP_IMAGE,
+  BACKUP_PROGRAM,
+  buildOf,
+  isInUse,
+  ownName,
+  shortName,
+  TITLE,
+} from './model/own-images.ts';
 export { hostConfigWith } from './model/peers.ts';
 export { pinsOf } from './model/pins.ts';
 export {

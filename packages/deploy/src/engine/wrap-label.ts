@@ -60,6 +60,11 @@ export function parseWrapLabel(labels: Labels): WrapLabel | undefined {
   return { finishedId, runtimeId, dockerfile, tag, ...more };
 }
 
+/** The image that a wrap takes the runtime from. */
+export function runtimeOf({ dockerfile }: Pick<WrapLabel, 'dockerfile'>): string {
+  return /^FROM (\S+)/.exec(dockerfile)?.[1] ?? '';
+}
+
 /** Whether this exact image is the result of a wrap. An image built on top of one has additional steps. */
 export async function isWrapped(
   store: Pick<ImageStore, 'imageHistory'>,

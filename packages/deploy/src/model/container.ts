@@ -68,6 +68,8 @@ export interface Spec extends RunSettings {
   readonly isBuiltIn?: true;
   /** Backup nodes only. */
   readonly backup?: BackupEntry;
+  /** The image is wrapped with `BACKUP_IMAGE` instead of the runtime, and its own program does not start. */
+  readonly hasBackupTools?: true;
   readonly extras?: ExtraSettings;
 }
 

@@ -53,6 +53,7 @@ export const specSchema = v.object({
   release: v.exactOptional(v.number()),
   isFromFile: v.exactOptional(v.literal(true)),
   beforeDeploy: v.exactOptional(v.array(v.string())),
+  hasBackupTools: v.exactOptional(v.literal(true)),
   isJob: v.exactOptional(v.literal(true)),
   isBuiltIn: v.exactOptional(v.literal(true)),
   backup: v.exactOptional(backupEntry),

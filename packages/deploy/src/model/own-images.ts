@@ -8,6 +8,10 @@ const VERSION = 'org.opencontainers.image.version';
 const SOURCES = 'rollcall.sources';
 const COMMITTED = 'rollcall.committed';
 
+/** Its /opt is the runtime with the backup tools, and works in any other image. */
+export const BACKUP_IMAGE = 'rollcall/backup';
+export const BACKUP_PROGRAM = '/opt/rollcall/bin/rollcall-backup';
+
 /** An image's name without the `localhost/` or `docker.io/` that Podman puts before it. */
 export function shortName(image: string): string {
   return image.replace(/^(?:localhost|docker\.io(?:\/library)?)\//, '');

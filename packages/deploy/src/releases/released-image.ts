@@ -1,9 +1,10 @@
 /** Finds the image of a released service, whose tags may have moved or been pruned. */
 import type { Cluster } from '../cluster/cluster.ts';
 import type { ListedImage } from '../engine/image-store.ts';
-import { isWrapped, parseWrapLabel } from '../engine/wrap-label.ts';
+import { isWrapped, parseWrapLabel, runtimeOf } from '../engine/wrap-label.ts';
 import type { FoundContainer } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
+import { BACKUP_IMAGE } from '../model/own-images.ts';
 import { pinsOf } from '../model/pins.ts';
 import { releaseName } from '../model/release-name.ts';
 import { containersOf, type Workload } from '../plan/workload.ts';
@@ -80,7 +81,8 @@ export async function wrappedVersion(
   { name, engine }: Cluster,
 ): Promise<string | undefined> {
   for (const { id, labels } of images.toSorted((a, b) => b.createdAt.getTime() - a.createdAt.getTime())) {
-    const { content, hasLocalRuntime } = parseWrapLabel(labels) ?? {};
+    const { content, hasLocalRuntime, dockerfile = '' } = parseWrapLabel(labels) ?? {};
+    if (runtimeOf({ dockerfile }) === BACKUP_IMAGE) continue;
     const isOfImage = content !== undefined && releaseName(name, content) === image;
     if (isOfImage && hasLocalRuntime && (await isWrapped(engine, id, labels))) return id;
   }

@@ -26,7 +26,8 @@ export interface Storage {
 export async function readStorage(engine: Engine, spec: Spec, imageId: string): Promise<Storage> {
   const variables = { ...(await engine.imageVariables(imageId)), ...spec.env };
   const routes = spec.routes ?? routesVariable.parse(variables[routesVariable.name] ?? '') ?? [];
-  const declared = Object.fromEntries((await engine.imageVolumes(imageId)).map((path) => [path, path]));
+  const paths = spec.hasBackupTools ? [] : await engine.imageVolumes(imageId);
+  const declared = Object.fromEntries(paths.map((path) => [path, path]));
   const volumes = Object.values({ ...declared, ...spec.volumes }).filter(
     (volume) => !spec.extras?.mountedFiles?.[volume],
   );

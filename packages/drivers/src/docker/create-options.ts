@@ -39,7 +39,7 @@ export function createOptions(cluster: string, container: DesiredContainer, defa
     ...scheduleMounts(cluster, container),
     ...ports.volumes,
   ];
-  const { Volumes, Binds, Tmpfs } = mounts(volumes, spec, defaults.writableDirectories);
+  const { Volumes, Binds, Tmpfs } = mounts(volumes, spec, defaults);
   const plain = container.role === 'plain' ? plainOptions(container) : undefined;
   const hasApp = container.role === 'backend' && !spec.app;
   const Hostname = hostnameOf(container);

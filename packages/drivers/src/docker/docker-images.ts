@@ -1,4 +1,4 @@
-import type { Recipe } from '@rollcall/deploy';
+import { type Recipe, runtimeOf } from '@rollcall/deploy';
 import {
   archiveOf,
   type Container,
@@ -35,9 +35,10 @@ export async function buildFrom(
   { finishedId, dockerfile, files }: Recipe,
   labels: Readonly<Record<string, string>>,
 ): Promise<string> {
+  const runtimeImage = runtimeOf({ dockerfile });
   const [original, runtime, info] = await Promise.all([
     docker.getImage(finishedId).inspect(),
-    docker.getImage(RUNTIME_IMAGE).inspect(),
+    docker.getImage(runtimeImage).inspect(),
     docker.info(),
   ]);
   const startedAt = new Date(info.SystemTime);
@@ -46,10 +47,10 @@ export async function buildFrom(
   const isForeign = original.Architecture !== runtime.Architecture;
   const platform = isForeign ? `--platform=${original.Os}/${original.Architecture} ` : '';
   try {
-    return await withLocalImages(docker, [original.Id, RUNTIME_IMAGE], ([originalName, runtimeName]) => {
+    return await withLocalImages(docker, [original.Id, runtimeImage], ([originalName, runtimeName]) => {
       const local = dockerfile
         .replace(`FROM ${ORIGINAL_TAG}`, `FROM ${platform}${originalName}`)
-        .replace(`FROM ${RUNTIME_IMAGE}`, `FROM ${runtimeName}`);
+        .replace(`FROM ${runtimeImage}`, `FROM ${runtimeName}`);
       return build(docker, { dockerfile: local, files }, options);
     });
   } finally {

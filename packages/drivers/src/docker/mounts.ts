@@ -1,20 +1,23 @@
 import { posix } from 'node:path';
-import { KEY_DIRECTORY, SECRETS_DIRECTORY, type Spec, volumeTarget } from '@rollcall/deploy';
+import { KEY_DIRECTORY, mountPath, SECRETS_DIRECTORY, type Spec, volumeTarget } from '@rollcall/deploy';
+import type { ContainerDefaults } from './container-defaults.ts';
 
 /**
  * The Engine API's mounts of a container.
  *
  * @param volumes as SOURCE:PATH:OPTIONS, or PATH alone for an anonymous one
- * @param writableDirectories those that the node's own processes write to
  */
 export function mounts(
   volumes: readonly string[],
-  { readOnly, tmpfs = {}, secrets, extras = {} }: Spec,
-  writableDirectories: readonly string[],
+  { readOnly, tmpfs = {}, secrets, extras = {}, hasBackupTools }: Spec,
+  { image, writableDirectories }: Pick<ContainerDefaults, 'image' | 'writableDirectories'>,
 ) {
   const targets = [...volumes.map(volumeTarget), ...Object.keys(extras.mountedFiles ?? {})];
   const isFree = (path: string) => !targets.includes(path);
-  const ownTmpfs = readOnly ? writableDirectories.filter(isFree) : [];
+  // A database's VOLUME would give each of its backup containers an empty volume that looks like data.
+  const unused =
+    hasBackupTools && !extras.hostConfig?.['VolumesFrom'] ? Object.keys(image.Volumes ?? {}) : [];
+  const ownTmpfs = [...(readOnly ? writableDirectories : []), ...unused.map(mountPath)].filter(isFree);
   const Tmpfs = { ...Object.fromEntries(ownTmpfs.map((path) => [path, 'mode=1777'])), ...tmpfs };
   // The key and the secrets are copied in before the start. Docker rejects that for a read-only root, and a tmpfs would
   // hide them, so they need volumes there.

@@ -1,4 +1,6 @@
 import {
+  BACKUP_IMAGE,
+  BACKUP_PROGRAM,
   commandOf,
   ENTRYPOINT_LABEL,
   entrypointOf,
@@ -20,13 +22,16 @@ export const ORIGINAL_TAG = 'rollcall-finished';
 export type AppPort = number | 'none';
 
 /**
- * Returns a build that adds the runtime to an image and starts the app as the original does.
+ * Returns a build that adds the runtime to an image and starts the app as the original does. With
+ * `BACKUP_IMAGE` as the runtime, it starts a backup instead.
  *
  * It has no RUN step, because the image may not contain a shell.
  *
  * @param port the app's port; undefined if each container sets it
  */
-export function createRecipe({ id, config }: LocalImage, runtime: string, port: AppPort | undefined): Recipe {
+export function createRecipe(image: LocalImage, runtime: string, port: AppPort | undefined): Recipe {
+  const isBackup = runtime === BACKUP_IMAGE;
+  const config = isBackup ? { Cmd: [BACKUP_PROGRAM, 'backup'], StopSignal: 'SIGTERM' } : image.config;
   const health = healthText(config.Healthcheck, config.Shell);
   const files = new Map([
     [`app/${COMMAND}`, nulTerminated(commandOf(config))],
@@ -43,6 +48,7 @@ export function createRecipe({ id, config }: LocalImage, runtime: string, port: 
     'COPY --from=runtime /var/log/ /var/log/',
     'COPY app/ /',
     ...(port === undefined ? [] : [`ENV ROLLCALL_PORT=${port}`]),
+    ...(isBackup ? ['ENV ROLLCALL_COMMAND=""'] : []),
     // Encoded, because a Dockerfile interprets quotes, backslashes and dollar signs.
     `LABEL ${ENTRYPOINT_LABEL}="${encodeURIComponent(JSON.stringify(entrypointOf(config)))}"`,
     // This signal is for the container. The app receives the original image's.
@@ -51,7 +57,7 @@ export function createRecipe({ id, config }: LocalImage, runtime: string, port: 
     'ENTRYPOINT ["/opt/rollcall/init"]',
     'CMD []',
   ];
-  return { finishedId: id, dockerfile: `${dockerfile.join('\n')}\n`, files };
+  return { finishedId: image.id, dockerfile: `${dockerfile.join('\n')}\n`, files };
 }
 
 function nulTerminated(words: readonly string[]): string {

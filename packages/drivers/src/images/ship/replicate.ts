@@ -1,8 +1,7 @@
 /** Gives another engine an image that is equivalent to one on the cluster's engine. */
-import { type Engine, isWrapped, parseWrapLabel } from '@rollcall/deploy';
+import { type Engine, isWrapped, parseWrapLabel, runtimeOf } from '@rollcall/deploy';
 import { createRecipe } from '../../docker/wrap-recipe.ts';
 import type { ImageHost } from '../obtain.ts';
-import { RUNTIME_IMAGE } from '../wrap/node-image.ts';
 import { shipImage } from './ship.ts';
 
 /** A build that was just sent to the manager is among this many of the newest local images. */
@@ -31,10 +30,11 @@ export async function replicateImage(replication: Replication, host: ImageHost):
     return await copy(name, replication, host);
 
   const originalName = `${name}-original`;
-  await copy(label.runtimeId, { ...replication, name: RUNTIME_IMAGE, title: RUNTIME_IMAGE }, host);
+  const runtime = runtimeOf(label);
+  await copy(label.runtimeId, { ...replication, name: runtime, title: runtime }, host);
   await copy(original.id, { ...replication, name: originalName }, host);
   const recipe = {
-    ...createRecipe(original, RUNTIME_IMAGE, undefined),
+    ...createRecipe(original, runtime, undefined),
     dockerfile: label.dockerfile,
     finishedId: (await to.imageId(originalName)) ?? '',
   };

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import {
+  BACKUP_IMAGE,
   CliError,
   commandLine,
   commandOf,
@@ -42,6 +43,8 @@ export interface WrapOptions {
   readonly tag?: string | undefined;
   /** Set by `up` and `deploy`, where the user did not request the image. */
   readonly isAutomatic?: boolean;
+  /** See `Spec.hasBackupTools`. */
+  readonly hasBackupTools?: boolean | undefined;
   /** Returns a command that sets the port, for an error message. */
   readonly commandFor: (port: AppPort) => Text;
   readonly host: ImageHost;
@@ -62,12 +65,12 @@ export interface Wrapped {
  */
 export async function nodeImage(
   engine: Engine,
-  { image, env, service }: Pick<Spec, 'image' | 'env' | 'service'>,
+  { image, env, service, hasBackupTools }: Pick<Spec, 'image' | 'env' | 'service' | 'hasBackupTools'>,
   host: ImageHost,
 ): Promise<string> {
   const id = await requireImage(engine, image, host);
   if (id === DEFERRED_IMAGE) return id;
-  if (await engine.hasRuntime(image)) {
+  if (!hasBackupTools && (await engine.hasRuntime(image))) {
     const current = (await rewrapIfStale(engine, image, host)) ?? id;
     if (await mayHaveForeignRuntime(engine, current)) {
       host.progress.warn(
@@ -81,11 +84,15 @@ export async function nodeImage(
     commandFor: (port) => commandLine(`up${serviceFlag(service)} --image ${image} -e ${PORT}=${port}`),
     port: configuredPort(env),
     isAutomatic: true,
+    hasBackupTools,
     host,
   });
-  if (!wrapped.isReused) host.progress.print(`  added the Rollcall runtime to ${image} as ${wrapped.tag}\n`);
+  if (!wrapped.isReused)
+    host.progress.print(`  added ${addition(hasBackupTools)} to ${image} as ${wrapped.tag}\n`);
   return wrapped.id;
 }
+
+const addition = (hasBackupTools = false) => (hasBackupTools ? 'the backup tools' : 'the Rollcall runtime');
 
 /** Whether an image, or one that it is built on, was wrapped without `WrapLabel.hasLocalRuntime`. */
 export async function mayHaveForeignRuntime(engine: Engine, image: string): Promise<boolean> {
@@ -108,25 +115,32 @@ export async function wrap(engine: Engine, name: string, options: WrapOptions): 
 async function wrapNow(engine: Engine, name: string, options: WrapOptions): Promise<Wrapped> {
   // `nodeImage` has just done this.
   if (!options.isAutomatic) await requireImage(engine, name, options.host);
-  const runtimeId = await requireImage(engine, RUNTIME_IMAGE, options.host);
+  const { hasBackupTools } = options;
+  const runtimeImage = hasBackupTools ? BACKUP_IMAGE : RUNTIME_IMAGE;
+  const runtimeId = await requireImage(engine, runtimeImage, options.host);
   // A dry run plans with the original, which has the same volumes and variables.
   const original = { id: name, tag: name, isReused: true };
-  const isDeferred = () => defer(name, `add the Rollcall runtime to ${name}`, options.host);
+  const step = `add ${addition(hasBackupTools)} to ${name}`;
+  const isDeferred = () => defer(hasBackupTools ? step : name, step, options.host);
   if (runtimeId === DEFERRED_IMAGE && isDeferred()) return original;
   const [image, content, runtime, listed] = await Promise.all([
     engine.finishedImage(name),
     requireContent(engine, name),
-    requireContent(engine, RUNTIME_IMAGE),
+    requireContent(engine, runtimeImage),
     engine.images(),
   ]);
   if (!image)
     throw new CliError('IMAGE_ABSENT', `the image "${name}" was removed while this command was running`);
-  if (commandOf(image.config).length === 0) {
+  if (!hasBackupTools && commandOf(image.config).length === 0) {
     throw new CliError('IMAGE_UNFIT', `the image "${name}" has no command`, {
       advice: 'Add an ENTRYPOINT or a CMD to its Dockerfile.',
     });
   }
-  const recipe = createRecipe(image, RUNTIME_IMAGE, resolvePort(image, name, options));
+  const recipe = createRecipe(
+    image,
+    runtimeImage,
+    hasBackupTools ? NO_PORT : resolvePort(image, name, options),
+  );
   const warning = architectureWarning(name, content, runtime, await engine.architecture());
   if (warning !== undefined) options.host.progress.warn(warning);
   const inputs = createHash('sha256')

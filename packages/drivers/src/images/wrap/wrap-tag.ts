@@ -11,6 +11,12 @@ import {
 
 const IMAGE_ID = /^(?:sha256:)?([0-9a-f]{12,64})$/;
 
+interface Request {
+  readonly tag?: string | undefined;
+  readonly isAutomatic?: boolean;
+  readonly hasBackupTools?: boolean | undefined;
+}
+
 interface Naming {
   readonly tag: string;
   /** See `WrapLabel.isAutomatic`. */
@@ -25,9 +31,10 @@ export async function chooseTag(
   store: ImageStore,
   name: string,
   { digest }: ImageContent,
-  { tag: given, isAutomatic = false }: { readonly tag?: string | undefined; readonly isAutomatic?: boolean },
+  { tag: given, isAutomatic = false, hasBackupTools }: Request,
 ): Promise<Naming> {
   if (given !== undefined) return { tag: given, isAutomatic };
+  const defaultTag = (image: string) => nodeTag(image, hasBackupTools ? 'backup-' : '');
   const tag = defaultTag(name);
   const holder = await store.finishedImage(tag);
   if (!holder) return { tag, isAutomatic };
@@ -45,10 +52,10 @@ export async function chooseTag(
   });
 }
 
-/** `shop:2` becomes `shop:2-node`. */
-function defaultTag(name: string): string {
+/** `shop:2` becomes `shop:2-node`, or `shop:2-backup-node`. */
+function nodeTag(name: string, variant: string): string {
   const [, id] = IMAGE_ID.exec(name) ?? [];
-  if (id !== undefined) return `rollcall-node:${id.slice(0, 12)}`;
+  if (id !== undefined) return `rollcall-node:${variant}${id.slice(0, 12)}`;
   const [repository = name] = name.split('@');
-  return /:[^/]+$/.test(repository) ? `${repository}-node` : `${repository}:node`;
+  return /:[^/]+$/.test(repository) ? `${repository}-${variant}node` : `${repository}:${variant}node`;
 }
