@@ -1,4 +1,5 @@
 /** The services that Rollcall adds to an app for the keys at the top of its file. */
+
 import {
   type Cluster,
   newestNode,
@@ -11,14 +12,8 @@ import {
   type Workload,
 } from '@rollcall/deploy';
 import { backupServices } from './backup/services.ts';
+import type { BuiltIn } from './file/app.ts';
 import type { LoadedApp } from './read-app.ts';
-
-/** A service with one node. */
-export interface BuiltIn {
-  readonly spec: Spec & { readonly service: string };
-  /** The contents of the secrets that it has in addition to those in its spec, by name. */
-  readonly files: ReadonlyMap<string, Buffer>;
-}
 
 /** @param specs those of the file's services */
 export async function builtInWorkloads(

@@ -20,8 +20,7 @@ import {
   scheduleVariables,
 } from '@rollcall/deploy';
 import { certificatesVolume } from '@rollcall/drivers';
-import type { BuiltIn } from '../built-in.ts';
-import type { App } from '../file/app.ts';
+import type { App, BuiltIn } from '../file/app.ts';
 import { EXTENSION } from '../file/extension.ts';
 import type { Project } from '../file/project.ts';
 import { withoutEmpty } from '../file/values.ts';

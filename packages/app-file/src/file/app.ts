@@ -21,6 +21,13 @@ export interface AppService extends Omit<Workload, 'spec' | 'imageId'> {
   readonly files: ReadonlyMap<string, FileSource>;
 }
 
+/** A service that Rollcall adds. It has one node. */
+export interface BuiltIn {
+  readonly spec: Spec & { readonly service: string };
+  /** The contents of the secrets that it has in addition to those in its spec, by name. */
+  readonly files: ReadonlyMap<string, Buffer>;
+}
+
 export interface AppVolume extends VolumeDefinition {
   readonly isExternal: boolean;
 }

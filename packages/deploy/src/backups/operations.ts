@@ -125,13 +125,18 @@ export class BackupHold {
     for (const { id, spec } of this.#nodes) {
       progress.waiting(`a running backup of ${spec?.backup?.service}`);
       const connection = await engine.openExec(id, [BACKUP_PROGRAM, 'hold']);
-      if (connection) this.#connections.push(connection);
+      if (!connection) continue;
+      this.#connections.push(connection);
       signal.throwIfAborted();
-      await connection?.output[Symbol.asyncIterator]().next();
+      // The program prints a line when it has the lock. If its node stops instead, so does the backup.
+      await new Promise((resolve) => {
+        for (const event of ['data', 'end', 'close', 'error']) connection.on(event, resolve);
+      });
+      connection.unref();
     }
   }
 
   release(): void {
-    for (const connection of this.#connections.splice(0)) connection.close();
+    for (const connection of this.#connections.splice(0)) connection.destroy();
   }
 }
