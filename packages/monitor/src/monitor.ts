@@ -33,7 +33,8 @@ export class Monitor {
   #memory = NO_MEMORY;
   #nodes: readonly SeenNode[] = [];
   #checks = 0;
-  /** On the monotonic clock. */
+  /** These two are on the monotonic clock. */
+  #nextAt = 0;
   #quietUntil: number;
   /** A command may begin and end between two checks. */
   #wasQuiet = false;
@@ -52,13 +53,13 @@ export class Monitor {
   /** Resolves after the signal has aborted. */
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      const nextAt = steadyNow() + this.#config.intervalMs;
+      this.#nextAt = steadyNow() + this.#config.intervalMs;
       await this.#check(signal).catch((err) => {
         if (!signal.aborted) this.#context.log.error({ err }, 'cannot check the app');
       });
-      while (!signal.aborted && steadyNow() < nextAt) {
+      while (!signal.aborted && steadyNow() < this.#nextAt) {
         await this.#containers.sample();
-        await pause(Math.max(1, Math.min(SAMPLE_INTERVAL_MS, nextAt - steadyNow())));
+        await pause(Math.max(1, Math.min(SAMPLE_INTERVAL_MS, this.#nextAt - steadyNow())));
       }
     }
     await this.#outbox.close();
@@ -69,6 +70,8 @@ export class Monitor {
       this.#quietUntil = steadyNow() + quietSeconds * 1000;
       this.#wasQuiet = true;
     }
+    // The sooner a new container is seen to be a server, the sooner its exit counts.
+    if (expected) this.#nextAt = 0;
     const sent = this.#outbox.add(event ? [event] : [], {
       ...(expected && { expected }),
       ...(quietSeconds !== undefined && { quietUntil: Date.now() + quietSeconds * 1000 }),

@@ -21,6 +21,8 @@ const nodeService = v.object({
 const plainService = v.object({
   kind: v.literal('container'),
   service: v.string(),
+  /** It may be a script, so it has to keep running only once it has responded on a port, or has run for a while. */
+  mayFinish: v.optional(v.boolean()),
   /** Each must share a network with the monitor. `ports` are the TCP ports on which it may listen. */
   containers: v.array(v.object({ id: v.string(), name: v.string(), ports: v.array(port) })),
 });

@@ -26,6 +26,8 @@ export const stateSchema = v.object({
   incidents: v.array(incident),
   /** The IDs of the containers that have responded on a port. */
   servers: v.array(v.string()),
+  /** The IDs of those that have run for longer than a script is expected to. */
+  lasting: v.array(v.string()),
   backups: v.array(v.object({ service: v.string(), succeededAt: v.number() })),
   /** Oldest first. */
   outbox: v.array(message),
@@ -42,6 +44,7 @@ export const NEW_STATE: State = {
   quietUntil: 0,
   incidents: [],
   servers: [],
+  lasting: [],
   backups: [],
   outbox: [],
 };

@@ -1,10 +1,15 @@
 /** Presents the nodes and containers of all kinds of services in one way. */
 import { isBackend } from '@rollcall/membership';
 import type { Observation, SeenNode } from '../observe/observation.ts';
-import type { Expected, NodeService, PlainService } from '../protocol.ts';
+import { containersOf, type Expected, type NodeService, type PlainService } from '../protocol.ts';
+import type { State } from '../state.ts';
+import { MINUTE } from './finding.ts';
+
+const LONGEST_SCRIPT = 10 * MINUTE;
 
 export interface Instance {
   readonly name: string;
+  /** `drained` includes a script that has finished. */
   readonly state: 'up' | 'failing' | 'stopped' | 'drained' | 'unknown';
 }
 
@@ -46,15 +51,31 @@ function anonymous({ services }: Expected, { nodes }: Observation): SeenNode[] {
   return nodes.filter(({ name, tags, report }) => tags.role === 'app' && !report && !named.includes(name));
 }
 
-/** @param servers the IDs of the containers that have responded before. Others may only inherit a port from their image. */
+/** A container's ports and command do not show whether it is a server, because it may inherit them from its image. */
+export function classifyContainers(
+  { expected, servers, lasting }: State,
+  { containers }: Observation,
+): Pick<State, 'servers' | 'lasting'> {
+  const ids = containersOf(expected).map(({ id }) => id);
+  return {
+    servers: ids.filter((id) => servers.includes(id) || containers.get(id)?.state === 'responding'),
+    lasting: ids.filter((id) => lasting.includes(id) || (containers.get(id)?.uptime ?? 0) > LONGEST_SCRIPT),
+  };
+}
+
 export function containerInstances(
-  { containers }: PlainService,
-  servers: readonly string[],
+  { containers, mayFinish }: PlainService,
+  { servers, lasting }: State,
   seen: Observation,
 ): Instance[] {
   return containers.map(({ id, name }) => {
-    const state = seen.containers.get(id)?.state ?? 'unknown';
-    if (state === 'running') return { name, state: servers.includes(id) ? 'failing' : 'up' };
-    return { name, state: state === 'responding' ? 'up' : state };
+    const isServer = servers.includes(id);
+    const states = {
+      responding: 'up',
+      running: isServer ? 'failing' : 'up',
+      stopped: mayFinish && !isServer && !lasting.includes(id) ? 'drained' : 'stopped',
+      unknown: 'unknown',
+    } as const;
+    return { name, state: states[seen.containers.get(id)?.state ?? 'unknown'] };
   });
 }

@@ -1,15 +1,15 @@
 /** Decides what an observation means. Nothing in this directory does I/O or reads a clock. */
 import type { Observation } from '../observe/observation.ts';
-import { containersOf, type NodeService } from '../protocol.ts';
+import type { NodeService } from '../protocol.ts';
 import { type State, withBackups } from '../state.ts';
 import { hasAllBalancers, judgeBalancers } from './balancers.ts';
 import { judgeCertificates } from './certificates.ts';
 import { type Crashes, judgeCrashes, nextCrashes } from './crashes.ts';
 import { judgeDisks } from './disks.ts';
 import { judgeErrors } from './errors.ts';
-import { excused, type Findings } from './finding.ts';
+import { excused, type Findings, isFault } from './finding.ts';
 import { advance, type Notice, type Streaks } from './incidents.ts';
-import { containerInstances, nodeInstances } from './instances.ts';
+import { classifyContainers, containerInstances, nodeInstances } from './instances.ts';
 import { judgeRuns, scheduleOf } from './runs.ts';
 import { judgeService, wantedCount } from './services.ts';
 
@@ -40,7 +40,7 @@ export function judge(
   check: Check,
 ): { state: State; memory: Memory; notices: Notice[] } {
   const { seen, isQuiet } = check;
-  const state = { ...before, servers: knownServers(before, seen), backups: lastBackups(before, seen) };
+  const state = { ...before, ...classifyContainers(before, seen), backups: lastBackups(before, seen) };
   const { expected } = state;
   const crashes = nextCrashes(memory.crashes, expected, seen, isQuiet);
   const availability = [...judgeServices(state, seen, crashes), ...judgeBalancers(expected, seen, crashes)];
@@ -58,14 +58,15 @@ export function judge(
   return { state: { ...state, incidents }, memory: { streaks, crashes, calmMs }, notices };
 }
 
-function judgeServices({ expected, servers }: State, seen: Observation, crashes: Crashes): Findings {
-  const routed = seen.nodes.flatMap(({ state }) => state?.services ?? []);
+function judgeServices(state: State, seen: Observation, crashes: Crashes): Findings {
+  const { expected } = state;
+  const routed = seen.nodes.flatMap((node) => node.state?.services ?? []);
   const hasLostHost = expected.host !== undefined && !hasAllBalancers(expected, seen);
   return expected.services.filter(wantedCount).flatMap((wanted): Findings => {
     const { service } = wanted;
     const instances =
       wanted.kind === 'container'
-        ? containerInstances(wanted, servers, seen)
+        ? containerInstances(wanted, state, seen)
         : nodeInstances(wanted, expected, seen);
     const { whole, part } = judgeService(wanted, instances, ({ name }) =>
       judgeCrashes(service, name, crashes),
@@ -85,20 +86,18 @@ function nextCalm(
   { isQuiet, intervalMs }: Check,
 ): Memory['calmMs'] {
   const findings = new Map(availability);
-  const isUp = (service: string) => (findings.get(`service:${service}`) ?? 'good') === 'good';
+  const isDown = (key: string) =>
+    isFault(findings.get(key)) || state.incidents.some((each) => each.key === key);
   return new Map(
     ofKind(state, 'service').map(({ service, dependsOn = [] }) => {
-      const isCalm = !isQuiet && [service, ...dependsOn].every(isUp);
+      const isCalm =
+        !isQuiet &&
+        findings.get(`service:${service}`) === 'good' &&
+        ![service, ...dependsOn].some((each) => isDown(`service:${each}`));
       // The outage may have lasted until just before the first good check.
       return [service, isCalm ? (before.get(service) ?? -intervalMs) + intervalMs : -intervalMs];
     }),
   );
-}
-
-function knownServers({ expected, servers }: State, { containers }: Observation): string[] {
-  return containersOf(expected)
-    .map(({ id }) => id)
-    .filter((id) => servers.includes(id) || containers.get(id)?.state === 'responding');
 }
 
 function lastBackups(state: State, seen: Observation): State['backups'] {

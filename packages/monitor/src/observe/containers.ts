@@ -36,6 +36,7 @@ interface Watched {
   readonly container: Container;
   address: string | undefined;
   hasExited: boolean;
+  uptime: number;
   /** The number of checks for which the last successful probe still counts. */
   validFor: number;
   /** The ports that are still worth a probe; undefined for all. */
@@ -66,14 +67,15 @@ export class ContainerWatch {
   ): Promise<Map<string, SeenContainer>> {
     this.#watched = containers.map((container) => {
       const known = this.#watched.find((each) => each.container.id === container.id);
-      return { address: undefined, hasExited: false, validFor: 0, ...known, container };
+      return { address: undefined, hasExited: false, uptime: 0, validFor: 0, ...known, container };
     });
     const isKnown = await this.#lookUp(this.#watched);
     const seen = this.#watched.map(async (watched) => {
-      const { hasExited, container } = watched;
+      if (watched.address) watched.uptime += 1;
+      const { hasExited, uptime, container } = watched;
       watched.hasExited = false;
       const state = isKnown ? await this.#stateOf(watched, servers.includes(container.id)) : 'unknown';
-      return [container.id, { state, hasExited }] as const;
+      return [container.id, { state, hasExited, uptime }] as const;
     });
     return new Map(await Promise.all(seen));
   }

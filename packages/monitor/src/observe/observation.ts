@@ -51,6 +51,8 @@ export interface SeenContainer {
   readonly state: 'stopped' | 'running' | 'responding' | 'unknown';
   /** It was seen to stop since the previous check. */
   readonly hasExited: boolean;
+  /** The number of checks at which it was running. */
+  readonly uptime: number;
 }
 
 export interface Observation {
