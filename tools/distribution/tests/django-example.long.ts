@@ -8,6 +8,7 @@ import {
   dockerCommand,
   dockerTool,
   outerEnvironment,
+  POSTGRES,
   RemoteServer,
   Stage,
   until,
@@ -16,7 +17,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { GuestbookClient } from './guestbook-client.ts';
 import { commandsBelow } from './guide.ts';
 import { randomLetters, removeNamed } from './named.ts';
-import { POSTGRES, PYTHON } from './stand-in-images.ts';
+import { PYTHON } from './stand-in-images.ts';
 import { Terminal } from './terminal.ts';
 
 const DOMAIN = 'guestbook.rollcall.test';
@@ -90,7 +91,9 @@ class Migration(migrations.Migration):
 const title = async () => (await client.read()).title;
 const containers = () => server.shell('docker ps --quiet');
 const sql = (query: string) =>
-  terminal.run(`rollcall exec db -- psql --no-align --tuples-only --command '${query}' < /dev/null`);
+  terminal.run(
+    `rollcall exec db -- psql -U postgres --no-align --tuples-only --command '${query}' < /dev/null`,
+  );
 
 test('one command takes the app from a clean checkout to HTTPS', async () => {
   const readme = await readFile(join(terminal.directory, 'README.md'), 'utf8');

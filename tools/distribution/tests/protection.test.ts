@@ -1,9 +1,16 @@
 /** A team's slips and crashes, on a server with PostgreSQL. */
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
-import { dockerCommand, dockerTool, outerEnvironment, RemoteServer, Stage, until } from '@rollcall/testkit';
+import {
+  dockerCommand,
+  dockerTool,
+  outerEnvironment,
+  POSTGRES,
+  RemoteServer,
+  Stage,
+  until,
+} from '@rollcall/testkit';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { POSTGRES } from './stand-in-images.ts';
 import { Terminal } from './terminal.ts';
 
 const DEPLOY = 'rollcall deploy --watch 0 --ready-limit 600';
@@ -103,7 +110,7 @@ async function killAt(line: RegExp, command: string): Promise<void> {
 
 const DATABASES = 'docker ps --filter label=rollcall.service=db --format {{.Names}}';
 const sql = (query: string) =>
-  server.shell(`docker exec $(${DATABASES}) psql --no-align --tuples-only --command '${query}'`);
+  server.shell(`docker exec $(${DATABASES}) psql -U postgres --no-align --tuples-only --command '${query}'`);
 const orders = () => sql('SELECT count(*) FROM orders');
 
 test('a renamed volume and a forgotten profile are marked, and a script cannot apply them', async () => {

@@ -28,3 +28,22 @@ RUN get='apt-get download postgresql-17 postgresql-client-17'; $get || { apt-get
 RUN for file in *.deb; do dpkg-deb --extract $file /; done && rm -r /usr/lib/postgresql/17/lib/bitcode /usr/lib/postgresql/17/lib/llvmjit* \\
   && useradd postgres
 `;
+
+/**
+ * Continues a Dockerfile with only these paths, their libraries and a shell. Every deploy exports the app's image, so
+ * its size dominates a test.
+ */
+export function only(paths: string): string {
+  return `RUN set -eu; paths="$(echo /etc /usr/bin/sh /usr/bin/dash /usr/share/zoneinfo ${paths})"; \\
+  libraries=$(find $paths -type f -executable -o -name '*.so*' | xargs ldd 2> /dev/null | grep -o '/[^ ]* (' | tr -d '(' | sort -u); \\
+  mkdir -p /only/usr/lib /only/usr/lib64; mkdir -m 1777 /only/tmp; find / -maxdepth 1 -type l -exec cp -a {} /only ';'; \\
+  cp -aL --parents $(echo "$libraries" | sed 's|^/lib|/usr/lib|') /only; cp -a --parents --remove-destination $paths /only
+FROM scratch
+COPY --from=0 /only/ /
+`;
+}
+
+/** A Dockerfile step that writes a text file. */
+export function withFile(path: string, text: string): string {
+  return `RUN echo ${Buffer.from(`${text}\n`).toString('base64')} | base64 --decode > ${path}`;
+}

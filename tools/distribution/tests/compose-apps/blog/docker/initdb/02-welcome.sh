@@ -1,2 +1,2 @@
 #!/bin/sh
-mariadb "$MARIADB_DATABASE" --execute "INSERT INTO posts (title) VALUES ('Welcome')"
+mariadb -u"$MARIADB_USER" -p"$MARIADB_PASSWORD" "$MARIADB_DATABASE" --execute "INSERT INTO posts (title) VALUES ('Welcome')"
