@@ -11,7 +11,9 @@ import { ContainerdHost } from './containerd-host.ts';
 import { HubMirror } from './hub-mirror.ts';
 import { workspace } from './packed.ts';
 
-const OWN_IMAGES = ['haproxy', 'webapp', 'sidecar', 'runtime'].map((name) => `rollcall/${name}`);
+const OWN_IMAGES = ['haproxy', 'webapp', 'sidecar', 'runtime', 'backup', 'monitor'].map(
+  (name) => `rollcall/${name}`,
+);
 const PATIENCE = ['--ready-limit', '600'];
 const QUICKLY = [...PATIENCE, '--watch', '1'];
 const AMPLE = Object.entries(AMPLE_TIME).flatMap(([name, value]) => ['--env', `${name}=${value}`]);

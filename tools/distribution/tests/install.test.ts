@@ -9,9 +9,9 @@ import { workspace } from './packed.ts';
 import { Terminal } from './terminal.ts';
 
 /** All that `rollcall images save` has. */
-const IMAGES = ['haproxy', 'webapp', 'sidecar', 'runtime'];
+const IMAGES = ['haproxy', 'webapp', 'sidecar', 'runtime', 'backup', 'monitor'];
 const WEB_PORT = 8080;
-/** For a whole `npm install` and build, or for packages of Debian's and four images, on a busy machine. */
+/** For a whole `npm install` and build, or for packages of Debian's and the images, on a busy machine. */
 const LIMIT_MS = 1_500_000;
 
 let stage: Stage;

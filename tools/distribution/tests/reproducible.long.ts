@@ -44,6 +44,7 @@ test.each<[name: string, what: string, steps: RegExp | undefined]>([
   ['runtime', 'programs are compiled and changed', /^RUN (?=\/build\/assemble)/gm],
   ['base', 'users, directories and services are made', /^RUN /gm],
   ['haproxy', 'a role is added', /^RUN (?!bring-package)/gm],
+  ['backup', 'tools are relocated', /^RUN (?![^;]*;[^;]*apt-get)/gm],
 ])('%s, where %s, has the same files at the same times when it is built again', async (name, _, steps) => {
   expect(await layersOf(await rebuild(name, steps))).toEqual(await layersOf(`rollcall/${name}`));
 });

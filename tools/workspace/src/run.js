@@ -36,7 +36,8 @@ class Stopped extends Error {
 
 async function start() {
   await install();
-  const withEngine = await build(['packages/*', 'images/haproxy', 'images/webapp', 'images/sidecar']);
+  const images = ['haproxy', 'webapp', 'sidecar', 'backup', 'monitor'].map((name) => `images/${name}`);
+  const withEngine = await build(['packages/*', ...images]);
   return await run(process.execPath, ['packages/cli/bin/rollcall.js', 'up', ...options], {
     cwd: workspace,
     env: withEngine,

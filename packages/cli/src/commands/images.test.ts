@@ -8,7 +8,9 @@ import { VERSION, writeArchive } from '@rollcall/drivers';
 import { expect, it, onTestFinished } from 'vitest';
 import { rollcall } from '../cli.ts';
 
-const IMAGES = ['haproxy', 'webapp', 'sidecar', 'runtime'].map((name) => `rollcall/${name}`);
+const IMAGES = ['haproxy', 'webapp', 'sidecar', 'runtime', 'backup', 'monitor'].map(
+  (name) => `rollcall/${name}`,
+);
 
 /** Runs `images load` against an amd64 engine that, like Docker, stores names as the archive spells them. */
 async function load({ prefix = '', architecture = 'amd64', wanted = {} }) {

@@ -14,8 +14,8 @@ import { filePath } from './options/common-options.ts';
 import { required, single } from './options/options.ts';
 import { type CommandHost, defineCommand } from './parser/command.ts';
 
-/** The images that `up`, `add` and `wrap` need, without the `rollcall/` prefix. */
-const NEEDED = ['haproxy', 'webapp', 'sidecar', 'runtime'];
+/** The images that commands obtain on their own, without the `rollcall/` prefix. */
+const NEEDED = ['haproxy', 'webapp', 'sidecar', 'runtime', 'backup', 'monitor'];
 
 type Action = (file: string | undefined, host: CommandHost) => Promise<void>;
 

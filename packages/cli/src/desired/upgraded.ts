@@ -1,5 +1,6 @@
 import { withConnectivity } from '@rollcall/app-file';
 import {
+  BACKUP_IMAGE,
   CliError,
   type Cluster,
   type DesiredApp,
@@ -68,7 +69,9 @@ export async function upgradedCluster(
 
 /** Returns the Rollcall images that the cluster uses directly, as a base image, or as the source of the runtime. */
 async function usedOwnImages(containers: readonly FoundContainer[], engine: Engine): Promise<Set<string>> {
-  const images = new Set(containers.flatMap(({ spec }) => spec?.image ?? []));
+  const images = new Set(
+    containers.flatMap(({ spec }) => (spec?.hasBackupTools ? BACKUP_IMAGE : (spec?.image ?? []))),
+  );
   const own = await Promise.all([...images].map((image) => underlyingOwnImage(image, engine)));
   return new Set(own.flatMap((image) => image ?? []));
 }
