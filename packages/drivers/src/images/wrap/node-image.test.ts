@@ -63,6 +63,19 @@ it.each([
   expect(await wrap(engine, name, options)).toEqual({ id: tag, tag, isReused: false });
 });
 
+it('keeps the image with the backup tools apart from the one with the runtime, and follows rollcall/backup', async () => {
+  const { engine, put, built } = engineWith({ shop, 'rollcall/backup': {} });
+  const wrapBoth = async () => {
+    await nodeImage(engine, { image: 'shop', env: {} }, host);
+    await nodeImage(engine, { image: 'shop', env: {}, hasBackupTools: true }, host);
+  };
+  await wrapBoth();
+  await wrapBoth();
+  put('rollcall/backup', { id: 'new', digest: 'new' });
+  await wrapBoth();
+  expect(built).toEqual(['shop:node', 'shop:backup-node', 'shop:backup-node']);
+});
+
 it('makes an image once', async () => {
   const { engine, built } = engineWith({ shop });
   await wrap(engine, 'shop', options);
