@@ -1,9 +1,8 @@
 /** One backup of one service: the guards, the snapshot, and then retention. */
 import { rm, stat } from 'node:fs/promises';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { tryWithLock } from '@rollcall/schedule';
 import { type BackupConfig, STATE_DIRECTORY } from './config.ts';
 import { checkContent, checkOrigin, ownIdentity } from './lineage.ts';
+import { withLock } from './lock.ts';
 import { CACHE_DIRECTORY } from './repository/access.ts';
 import type { Restic } from './repository/restic.ts';
 import { applyRetention } from './repository/retention.ts';
@@ -36,14 +35,9 @@ export async function backUp(
   config: BackupConfig,
   request: Request,
 ): Promise<Result<'backup'>> {
-  let result: Result<'backup'> | undefined;
-  for (;;) {
-    await tryWithLock(STATE_DIRECTORY, async () => {
-      result = await backUpAlone(restic, config, request).finally(freeSpace);
-    });
-    if (result) return result;
-    await sleep(Math.random() * 1_000, undefined, { signal: request.signal });
-  }
+  return await withLock(STATE_DIRECTORY, request.signal, () =>
+    backUpAlone(restic, config, request).finally(freeSpace),
+  );
 }
 
 async function backUpAlone(

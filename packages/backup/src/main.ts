@@ -9,6 +9,7 @@ import { backUp } from './backup.ts';
 import { type BackupConfig, CONFIG_FILE, configSchema } from './config.ts';
 import { BACKUP_ERRORS, BackupError } from './errors.ts';
 import { adopt } from './lineage.ts';
+import { holdSchedule } from './lock.ts';
 import { redact } from './redact.ts';
 import { prepareAccess } from './repository/access.ts';
 import { Restic } from './repository/restic.ts';
@@ -16,7 +17,8 @@ import { findSnapshot, list, verify } from './repository/snapshots.ts';
 import { fetchSnapshot, loadDump } from './restore.ts';
 import { REASONS, type Result, type Subcommand } from './results.ts';
 
-const USAGE = 'expected verify, list, backup, adopt [SNAPSHOT], fetch SNAPSHOT DIRECTORY or load DIRECTORY';
+const USAGE =
+  'expected verify, list, backup, hold, adopt [SNAPSHOT], fetch SNAPSHOT DIRECTORY or load DIRECTORY';
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -74,24 +76,32 @@ function asBackupError(error: unknown): BackupError {
   return new BackupError(/ENOSPC|EDQUOT/.test(message) ? 'NO_SPACE' : 'FAILED', message);
 }
 
-for (const name of ['SIGTERM', 'SIGINT'])
-  process.on(name, () => stopping.abort(new BackupError('INTERRUPTED')));
-// Keys stay off the disk, which may also be full.
-const directory = await mkdtemp('/dev/shm/rollcall-backup-');
-let config: BackupConfig | undefined;
-try {
-  config = await readConfig();
-  const result = await execute(new Restic(await prepareAccess(config.repository, directory), signal), config);
-  console.log(values.json ? JSON.stringify({ result }) : describe(result));
-} catch (error) {
-  const { code, detail } = asBackupError(error);
-  const { message } = new BackupError(code, detail && redact(detail, config?.repository));
-  if (values.json) console.log(JSON.stringify({ error: { code, message } }));
-  else console.error(message);
-  if (subcommand === 'backup' && !values.json) await writeFile(FAILURE_FILE, BACKUP_ERRORS[code]);
-  process.exitCode = 1;
-} finally {
-  // A dump is still running if restic failed first.
-  stopping.abort();
-  await rm(directory, { recursive: true });
+async function main(): Promise<void> {
+  for (const name of ['SIGTERM', 'SIGINT'])
+    process.on(name, () => stopping.abort(new BackupError('INTERRUPTED')));
+  // Keys stay off the disk, which may also be full.
+  const directory = await mkdtemp('/dev/shm/rollcall-backup-');
+  let config: BackupConfig | undefined;
+  try {
+    config = await readConfig();
+    const result = await execute(
+      new Restic(await prepareAccess(config.repository, directory), signal),
+      config,
+    );
+    console.log(values.json ? JSON.stringify({ result }) : describe(result));
+  } catch (error) {
+    const { code, detail } = asBackupError(error);
+    const { message } = new BackupError(code, detail && redact(detail, config?.repository));
+    if (values.json) console.log(JSON.stringify({ error: { code, message } }));
+    else console.error(message);
+    if (subcommand === 'backup' && !values.json) await writeFile(FAILURE_FILE, BACKUP_ERRORS[code]);
+    process.exitCode = 1;
+  } finally {
+    // A dump is still running if restic failed first.
+    stopping.abort();
+    await rm(directory, { recursive: true });
+  }
 }
+
+if (subcommand === 'hold') await holdSchedule();
+else await main();
