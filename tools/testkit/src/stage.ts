@@ -112,9 +112,9 @@ export class Stage {
   }
 
   /** Creates a tmpfs volume, which keeps its files for as long as a running container mounts it. @returns its name */
-  async memoryVolume(name: string): Promise<string> {
+  async memoryVolume(name: string, mountOptions = ''): Promise<string> {
     const Name = `${this.id}-${name}`;
-    const DriverOpts = { type: 'tmpfs', device: 'tmpfs' };
+    const DriverOpts = { type: 'tmpfs', device: 'tmpfs', o: mountOptions };
     await this.docker.createVolume({ Name, DriverOpts, Labels: this.labels });
     this.#volumes.push(Name);
     return Name;
