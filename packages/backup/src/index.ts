@@ -17,3 +17,4 @@ export {
   type Snapshot,
   type Subcommand,
 } from './results.ts';
+export { type SwapReport, type SwapRequest, swapReport } from './swap/protocol.ts';

@@ -16,6 +16,7 @@ import { Restic } from './repository/restic.ts';
 import { findSnapshot, list, verify } from './repository/snapshots.ts';
 import { fetchSnapshot, loadDump } from './restore.ts';
 import { REASONS, type Result, type Subcommand } from './results.ts';
+import { swapCommand } from './swap/command.ts';
 
 const USAGE =
   'expected verify, list, backup, hold, adopt [SNAPSHOT], fetch SNAPSHOT DIRECTORY or load DIRECTORY';
@@ -104,4 +105,5 @@ async function main(): Promise<void> {
 }
 
 if (subcommand === 'hold') await holdSchedule();
+else if (subcommand === 'swap') console.log(JSON.stringify(await swapCommand(first)));
 else await main();
