@@ -362,6 +362,10 @@ export { type Provenance, type Release, type ReleasedFile, runsRelease } from '.
 export { defaultRelease } from './releases/restore.ts';
 export { runningImageId } from './releases/running-image.ts';
 export { asRelease, type Deployed, fallBack, rollbackTo } from './releases/transaction.ts';
+export { chooseKept, chooseTargets } from './restore/choose.ts';
+export { desiredRestore, resumedRestore } from './restore/desired.ts';
+export { restoreRisks, restoringApp } from './restore/plan.ts';
+export { rejectDuringRestore, unfinishedRestore } from './restore/record.ts';
 export { plannedMounts } from './risks/data.ts';
 export { downRisks } from './risks/down.ts';
 export { portRisks } from './risks/ports.ts';

@@ -36,7 +36,7 @@ import { upgradeWarnings, warnIfUpgradeDue } from '@rollcall/drivers';
 import { appResultText } from '../output/result-text.ts';
 import { createPaint } from '../output/text.ts';
 import { type ChangeOptions, change, type Intent } from './change.ts';
-import { connectToDriver } from './open-cluster.ts';
+import { connectToDriver, resumeRestore } from './open-cluster.ts';
 import type { CommandHost } from './parser/command.ts';
 import { expirePreviews } from './remove-previews.ts';
 
@@ -76,7 +76,8 @@ export async function deployFile(
       readPreviews(engine),
     ]);
     requireKind(preview ? 'preview' : 'app', cluster, previews);
-    return { cluster, history, previews };
+    const isResumed = !options['dry-run'] && (await resumeRestore(driver, cluster, options, host));
+    return { cluster: isResumed ? await driver.read() : cluster, history, previews };
   };
   const before = await lockAndRead();
   const data = preview

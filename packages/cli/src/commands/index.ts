@@ -17,6 +17,7 @@ import { releases } from './releases.ts';
 import { remove } from './remove.ts';
 import { render } from './render.ts';
 import { restart } from './restart.ts';
+import { restore } from './restore.ts';
 import { rollback } from './rollback.ts';
 import { run } from './run.ts';
 import { scale } from './scale.ts';
@@ -30,6 +31,7 @@ export const commandGroups: Readonly<Record<string, readonly Command[]>> = {
   'Everyday commands': [deploy, up, ps, logs, releases, rollback, scale, why, down],
   'Server commands': [apps, dashboard],
   'Container commands': [run, exec, restart, jobs],
+  'Backup commands': [restore],
   'Traffic commands': [drain, maintenance, add, remove],
   'Setup commands': [init, upgrade, wrap, images, render, completion],
 };

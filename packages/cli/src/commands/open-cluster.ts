@@ -1,15 +1,20 @@
 import { type ClusterLocation, type ClusterSelection, locateCluster } from '@rollcall/app-file';
 import {
   CliError,
+  type Cluster,
   type Driver,
   type Engine,
   msg,
   readPreviews,
   requireKind,
+  restoringApp,
+  resumedRestore,
   suggest,
+  unfinishedRestore,
 } from '@rollcall/deploy';
 import { connectTo, type DriverKeys, openDriver } from '@rollcall/drivers';
 import type { Host } from '../host.ts';
+import { type ChangeOptions, change } from './change.ts';
 import type { CommandHost } from './parser/command.ts';
 
 /**
@@ -22,9 +27,23 @@ export async function openCluster(values: ClusterSelection, host: CommandHost): 
 
 export async function openClusterAt(location: ClusterLocation, host: CommandHost): Promise<Driver> {
   const { engine, driver } = await connectToDriver(location, host);
-  await host.lock(engine, location.name);
+  if (await host.lock(engine, location.name))
+    await resumeRestore(driver, await driver.read(), { 'dry-run': false }, host);
   if (location.preview) requireKind('preview', ...(await Promise.all([driver.read(), readPreviews(engine)])));
   return driver;
+}
+
+/** Completes or cancels an interrupted restore, before a command relies on what is running. @returns whether there was one */
+export async function resumeRestore(
+  driver: Driver,
+  cluster: Cluster,
+  options: ChangeOptions,
+  host: CommandHost,
+): Promise<boolean> {
+  const record = unfinishedRestore(cluster);
+  if (record)
+    await change({ driver, cluster, desired: restoringApp(resumedRestore(record, cluster)) }, options, host);
+  return record !== undefined;
 }
 
 /** @param keys those of an app file that is being deployed */

@@ -43,7 +43,7 @@ export async function create(container: DesiredContainer, context: DeployContext
   const id = await engine.create(name, {
     ...container,
     ...finishing,
-    inheritedVolumes: volumes,
+    inheritedVolumes: { ...volumes, ...container.inheritedVolumes },
     ...(peers && { peers }),
   });
   try {

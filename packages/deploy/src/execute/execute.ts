@@ -169,7 +169,7 @@ function runOperation(operation: Operation, context: StepContext): Promise<unkno
   }
 }
 
-function isRecoverable(error: unknown): error is CliError {
+export function isRecoverable(error: unknown): error is CliError {
   return error instanceof CliError && !FINAL.includes(error.code);
 }
 

@@ -96,10 +96,13 @@ async function finish(id: string, context: DeployContext): Promise<number> {
 }
 
 /** Prints a container's output until it exits. @returns its exit code */
-export async function followToExit(id: string, context: DeployContext): Promise<number> {
-  const { engine, progress, signal } = context;
-  for await (const line of engine.logs(id, { follow: true, tail: 'all', signal }))
-    progress.print(`${line}\n`);
+export async function followToExit(
+  id: string,
+  context: DeployContext,
+  print = (line: string) => context.progress.print(`${line}\n`),
+): Promise<number> {
+  const { engine, signal } = context;
+  for await (const line of engine.logs(id, { follow: true, tail: 'all', signal })) print(line);
   // The log also ends on an interruption, and a moment before the engine records the exit.
   return await poll(context, { everyMs: POLL_MS }, async () => {
     const { state, exitCode } = await engine.life(id);

@@ -22,10 +22,12 @@ export const KEPT_ADVICE =
   'The container was kept, and will serve requests if it becomes ready. Otherwise, fix the cause and run the command again.';
 
 async function createOnce(container: DesiredContainer, context: StepContext): Promise<string> {
-  const { created } = context.journal;
+  const { created, filled } = context.journal;
+  const inheritedVolumes = filled.get(container.spec.service) ?? {};
+  filled.delete(container.spec.service);
   const id =
     created.get(container) ??
-    (await create({ ...container, imageId: await context.imageOf(container) }, context));
+    (await create({ ...container, inheritedVolumes, imageId: await context.imageOf(container) }, context));
   created.set(container, id);
   return id;
 }

@@ -10,6 +10,8 @@ export class Journal {
   readonly displaced = new Map<string, { readonly wasReady: boolean }>();
   /** The restart policies that Compose's containers had before they were retired, by ID. They have no spec for it. */
   readonly restartPolicies = new Map<string, string>();
+  /** The anonymous volumes that were restored for the first container of each service, as `inheritedVolumes`. */
+  readonly filled = new Map<string | undefined, Record<string, string>>();
   /** The nodes that were ready before a balancer or a sidecar was replaced. */
   serving: readonly string[] = [];
   /** The stops that continue while the next batch starts. */

@@ -14,6 +14,8 @@ export const LOCK_LABEL = 'rollcall.lock';
 export const lockName = (cluster: string) => `rollcall.lock.${cluster}`;
 /** The label of the container that marks an unfinished deploy or rollback. */
 export const PENDING_LABEL = 'rollcall.pending';
+/** The same for a restore. */
+export const RESTORE_LABEL = 'rollcall.restore';
 /** The label of a container that only gives access to files. A killed command may leave one behind. */
 export const TEMPORARY_LABEL = 'rollcall.temporary';
 /** The label of a container that only keeps the image of a release. Its value is the cluster. */
@@ -75,7 +77,7 @@ const labels = v.object({
 
 /** Whether the CLI has created a container for its own use, in which case the version of its image does not matter. */
 export function isAuxiliary(all: Readonly<Record<string, string>>): boolean {
-  return LOCK_LABEL in all || PENDING_LABEL in all || TEMPORARY_LABEL in all || PIN_LABEL in all;
+  return [LOCK_LABEL, PENDING_LABEL, RESTORE_LABEL, TEMPORARY_LABEL, PIN_LABEL].some((label) => label in all);
 }
 
 /** The labels that all nodes of one service have in common, or all balancers. */

@@ -6,6 +6,7 @@ import { withoutSharedHttp3 } from '../gateway/limits.ts';
 import { containerName, type DesiredContainer } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
 import { CLUSTER_LABEL } from '../model/labels.ts';
+import { rejectDuringRestore } from '../restore/record.ts';
 import { isDeployed, serviceChanges } from './changes.ts';
 import type { DesiredApp } from './desired.ts';
 import { withNameSupport } from './name-support.ts';
@@ -27,6 +28,7 @@ export interface CheckedPlan extends Plan {
  */
 export async function checkedPlan(requested: DesiredApp, context: DriverContext): Promise<CheckedPlan> {
   const { engine, driver, watchMs } = context;
+  if (!requested.restore) rejectDuringRestore(context);
   const desired = await withNameSupport(withoutSharedHttp3(requested, context), context);
   const [observed, scheduler] = await Promise.all([
     observe(desired, context),

@@ -10,6 +10,7 @@ import type { CliError } from '../model/errors.ts';
 import type { Progress } from '../model/progress.ts';
 import type { History } from '../releases/history.ts';
 import type { Change } from './changes.ts';
+import type { Placement } from './scheduler.ts';
 import type { Step } from './steps.ts';
 import type { DesiredTraffic } from './traffic.ts';
 import type { ServiceKey, Strategy, Workload } from './workload.ts';
@@ -59,6 +60,8 @@ export interface DesiredApp {
   readonly losesHttp3?: true;
   readonly traffic?: DesiredTraffic;
   readonly drainedHost?: { readonly name: string; readonly isDrained: boolean };
+  /** Plans a restore of data, which changes nothing else. */
+  readonly restore?: (placement: Placement) => Step[];
   /** Removes the whole cluster, or the service in `obsolete`. */
   readonly teardown?: Teardown;
   /** The steps for containers that another program defines and creates, such as Compose. */

@@ -35,6 +35,7 @@ export function plan(
   desired: DesiredApp,
   { watchMs, scheduler }: { readonly watchMs: number; readonly scheduler?: Scheduler | undefined },
 ): Plan {
+  if (desired.restore) return asPlan(desired.restore({ observed, scheduler }));
   const {
     workloads = [],
     obsolete = [],

@@ -22,10 +22,18 @@ export interface Scheduler {
   releaseNames(holders: readonly NameHolder[]): Operation;
   update(workloads: readonly Workload[]): Step[];
   restart(containers: readonly FoundContainer[], strategy: Strategy): Step[];
+  /** Sets the number of nodes, and waits for them. Unlike an update, it is never reverted. */
+  scale(service: string, count: number): Operation;
   /** Returns no step for a service that it does not run. */
   remove(service: string): Step[];
   /** Runs after the release is committed. */
   settle(): Step[];
   /** The steps before and after the removal of a cluster's other containers. */
   teardown(keepsCertificates: boolean): { readonly first: Step[]; readonly last: Step[] };
+}
+
+/** A cluster's containers, and the scheduler that owns some of them. */
+export interface Placement {
+  readonly observed: Readonly<Record<'containers' | 'leaving', readonly FoundContainer[]>>;
+  readonly scheduler: Scheduler | undefined;
 }

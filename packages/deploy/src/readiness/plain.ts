@@ -167,7 +167,7 @@ async function listens(
   return result?.exitCode === 0;
 }
 
-async function lastLines({ id }: FoundContainer, { engine }: DeployContext): Promise<string[]> {
+export async function lastLines({ id }: FoundContainer, { engine }: DeployContext): Promise<string[]> {
   const lines: string[] = [];
   for await (const line of engine.logs(id, { follow: false, tail: LOG_LINES })) lines.push(`  ${line}`);
   return lines.length > 0 ? ['Its last lines:', ...lines] : [];

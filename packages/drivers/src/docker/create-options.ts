@@ -93,7 +93,7 @@ function hostnameOf({ node, role, spec, oneOff }: DesiredContainer): string | un
   const { hostname, replicated, hostConfig = {} } = spec.extras ?? {};
   const mode = String(hostConfig['NetworkMode']);
   if (spec.app || mode.includes(':') || hostConfig['UTSMode']) return undefined;
-  if (mode === 'host') return hostname;
+  if (mode === 'host' || (mode === 'none' && oneOff && hostname)) return hostname;
   // Docker resolves a host name to its container, which would then receive calls that are meant for the service.
   if (oneOff || (role !== 'plain' && !isNamedWorker(spec))) return node;
   // Some databases store data under their host name, so it does not change with the container.

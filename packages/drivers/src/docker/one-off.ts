@@ -11,6 +11,7 @@ import {
   type FoundContainer,
   HOLDER_LABEL,
   oneOffContainers,
+  rejectDuringRestore,
   TERMINAL_LABEL,
   type TemplateContainer,
 } from '@rollcall/deploy';
@@ -29,6 +30,7 @@ export async function startOneOff(
   context: DeployContext,
 ): Promise<AttachedProcess> {
   const { engine } = context;
+  rejectDuringRestore(context, service);
   for (const { id } of abandonedContainers(context)) await engine.remove(id);
   const container = {
     node: `${service}-run-${randomBytes(4).toString('hex')}`,

@@ -31,7 +31,7 @@ import { HTTPS_SECRET, storeHttpsSecret } from './keys.ts';
 import { isActive, type SwarmSettings, whyPinned } from './model.ts';
 import { holdNames, swarmNameHolders } from './names.ts';
 import { appService, BALANCERS, findService, nodeSpec, paced } from './services.ts';
-import { updateNodes } from './update.ts';
+import { scaleService, updateNodes } from './update.ts';
 import { removeServices } from './wait.ts';
 
 export interface SwarmObservation {
@@ -98,6 +98,7 @@ export function swarmScheduler(desired: DesiredApp, observed: SwarmObservation, 
       const services = wholeServices(tasks, cluster.containers);
       return steps('restart services', (context) => restartServices(services, strategy, context));
     },
+    scale: (service, count) => act('scale service', (context) => scaleService(service, count, context)),
     remove(service) {
       const found = findService(state, cluster.name, service);
       return found ? steps('remove service', (context) => removeServices([found.Spec.Name], context)) : [];

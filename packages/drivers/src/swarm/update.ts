@@ -22,7 +22,7 @@ import type { SwarmState } from './engine/api.ts';
 import type { Service, ServiceSpec } from './engine/objects.ts';
 import { asContainer, isWanted, nodeName, presentTasks, revisionOf, stateOf } from './engine/tasks.ts';
 import { isActive } from './model.ts';
-import { nodeSpec } from './services.ts';
+import { findService, nodeSpec } from './services.ts';
 import { untilConverged } from './wait.ts';
 
 /**
@@ -105,6 +105,17 @@ export async function updateNodes(
   const remaining = (await context.read()).containers;
   const removed = containers.filter((each) => isLive(each) && !remaining.some(({ id }) => id === each.id));
   for (const { node, host } of removed) context.progress.done(node, `drained and removed from ${host}`);
+}
+
+export async function scaleService(service: string, Replicas: number, context: SwarmContext): Promise<void> {
+  const before = await context.engine.state();
+  const current = findService(before, context.name, service)?.Spec;
+  if (!current) return;
+  const spec = { ...current, Mode: { Replicated: { Replicas } } };
+  if (!isDeepStrictEqual(spec.Mode, current.Mode)) await context.engine.api.updateService(spec);
+  await untilConverged([spec], before, context);
+  const nodes = convergenceOf(spec, await context.engine.state()).fresh.map(nodeName);
+  if (nodes.length > 0) await runSteps([{ operations: [{ do: 'await', nodes }] }], context);
 }
 
 /** The running nodes that have another template. */

@@ -17,8 +17,12 @@ export interface CommandHost
   printJson(value: unknown): void;
   /** Directs suggested commands to a project that Compose manages. */
   useComposeProject(name: string): void;
-  /** Holds a cluster's lock until the command finishes. A read-only command takes none, nor by default a dry run. */
-  lock(engine: Engine, cluster: string, options?: { readonly inDryRun: true }): Promise<void>;
+  /**
+   * Holds a cluster's lock until the command finishes. A read-only command takes none, nor by default a dry run.
+   *
+   * @returns whether the command may change the cluster
+   */
+  lock(engine: Engine, cluster: string, options?: { readonly inDryRun: true }): Promise<boolean>;
 }
 
 export interface Command<O extends Options = Options> {
@@ -33,6 +37,8 @@ export interface Command<O extends Options = Options> {
   readonly examples: readonly (readonly [comment: string, commandLine: string])[];
   /** Whether it changes the cluster and therefore holds the cluster's lock. */
   readonly locks: boolean;
+  /** After Ctrl-C, it gets as long as it needs to revert its changes. */
+  readonly revertsOnInterrupt?: true;
   /** @throws CliError for every failure that the user can act on */
   run(values: ValuesOf<O>, host: CommandHost): Promise<void>;
 }

@@ -10,7 +10,7 @@ import { Suggestions } from './suggestions.ts';
 it('takes no lock for a dry run', async () => {
   const used: PropertyKey[] = [];
   const engine = new Proxy({}, { get: (_, key) => used.push(key) }) as Engine;
-  const command: Command = { ...rollback, run: (_, host) => host.lock(engine, 'shop') };
+  const command: Command = { ...rollback, run: (_, host) => host.lock(engine, 'shop').then(() => {}) };
   const host = recordingHost();
   await runCommand({ command, values: { 'dry-run': true } }, host, new Suggestions([]));
   expect(used).toEqual([]);

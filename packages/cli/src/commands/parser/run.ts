@@ -76,6 +76,7 @@ export async function runCommand(
   const lock: CommandHost['lock'] = async (engine, cluster, options) => {
     if (changes || options?.inDryRun) place = [engine, cluster];
     await relock();
+    return changes;
   };
   const deferredImages = isDry ? new Map<string, string>() : undefined;
   const running = command.run(values, { ...host, signal, lock, unlock, relock, lockServer, deferredImages });
@@ -88,7 +89,7 @@ export async function runCommand(
   } catch (error) {
     if (!changes && !held) throw error;
     const settled = running.catch((late: unknown) => late);
-    const outcome = await within(clock, SETTLE_MS, settled);
+    const outcome = await (command.revertsOnInterrupt ? settled : within(clock, SETTLE_MS, settled));
     throw outcome instanceof Interruption ? interruptedChange(outcome.message) : error;
   } finally {
     await unlock({ isFinal: true });

@@ -1,5 +1,6 @@
 import type { FoundContainer } from '../../model/container.ts';
 import { msg, suggest } from '../../model/message.ts';
+import { restoreProblems } from '../../restore/record.ts';
 import { allContainers, type Cluster } from '../cluster.ts';
 import { NO_RELEASE, pendingRelease } from '../pending.ts';
 import type { Overview } from './overview.ts';
@@ -8,7 +9,7 @@ import type { Overview } from './overview.ts';
 export function unfinishedProblems(cluster: Cluster): Overview['problems'] {
   const pending = pendingRelease(cluster);
   const sharing = halfReplaced(cluster);
-  if (pending === undefined && sharing.length === 0) return [];
+  if (pending === undefined && sharing.length === 0) return restoreProblems(cluster);
   const isRestart =
     pending === undefined &&
     sharing.every(({ slot, spec }) =>
@@ -19,7 +20,7 @@ export function unfinishedProblems(cluster: Cluster): Overview['problems'] {
     pending === NO_RELEASE
       ? msg`the first deploy has not finished; unless it is still running, run ${suggest('deploy')}`
       : msg`${what} has not finished; unless it is still running, repeat it or run ${suggest('rollback')}`;
-  return [{ node: cluster.name, problem }];
+  return [...restoreProblems(cluster), { node: cluster.name, problem }];
 }
 
 /** The containers that share their slot with a predecessor or a successor. A scheduler finishes a restart by itself. */
@@ -35,6 +36,7 @@ export function halfReplaced(cluster: Cluster): FoundContainer[] {
 
 /** Whether an unfinished change has left a container stopped. Starting it could run a broken release, or a second writer. */
 export function isLeftStopped({ id, state, host }: FoundContainer, cluster: Cluster): boolean {
+  if (state === 'exited' && restoreProblems(cluster).length > 0) return true;
   if (state === 'created' && host === undefined && pendingRelease(cluster) !== undefined) return true;
   return ['created', 'exited'].includes(state) && halfReplaced(cluster).some((each) => each.id === id);
 }

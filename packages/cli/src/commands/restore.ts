@@ -1,0 +1,103 @@
+import { locateCluster } from '@rollcall/app-file';
+import {
+  CliError,
+  chooseKept,
+  chooseTargets,
+  createContext,
+  desiredRestore,
+  History,
+  msg,
+  requireCluster,
+  restoreRisks,
+  restoringApp,
+  suggest,
+} from '@rollcall/deploy';
+import { change } from './change.ts';
+import { guardAt } from './confirm.ts';
+import { openClusterAt, resumeRestore } from './open-cluster.ts';
+import { clusterOptions, dryRun, rolloutOptions, serviceName, yes } from './options/common-options.ts';
+import { flag, list, single } from './options/options.ts';
+import { defineCommand } from './parser/command.ts';
+
+const CONFLICTS = [
+  ['undo', 'check'],
+  ['undo', 'snapshot'],
+  ['resume', 'check'],
+  ['resume', 'snapshot'],
+  ['resume', 'undo'],
+] as const;
+
+export const restore = defineCommand({
+  usage: 'restore [services..]',
+  summary: 'Restore data from a backup',
+  details: [
+    'The snapshots are first restored into scratch volumes, while the app keeps running. The services that use the ' +
+      'data then stop until it is replaced, and their migrations run again.',
+    'The replaced data is kept in a volume. If anything fails, all services keep their old data.',
+  ],
+  options: {
+    services: list(
+      serviceName({ description: 'Names of the services; omit them to restore all that are backed up' }),
+    ),
+    snapshot: list(
+      single({
+        description: 'Snapshot to restore, as shown by `rollcall backups`; one for each service',
+        placeholder: 'ID',
+        defaultText: 'the newest',
+        allowed: 'the ID of a snapshot',
+        hint: () => msg`${suggest('backups')} lists the IDs. Omit the option for the newest snapshot.`,
+        read: (text) => (/^[0-9a-f]{4,64}$/i.test(text) ? text.toLowerCase() : undefined),
+      }),
+    ),
+    check: flag({ description: 'Restore into scratch containers, report the result, and change nothing' }),
+    undo: flag({ description: 'Return to the data that the last restore replaced' }),
+    resume: flag({ description: 'Only complete or cancel an interrupted restore' }),
+    'skip-migrations': flag({ description: 'Do not run before-deploy and jobs on the restored data' }),
+    'dry-run': dryRun,
+    'ready-limit': rolloutOptions['ready-limit'],
+    yes,
+    ...clusterOptions,
+  },
+  examples: [
+    ['Test that the newest backups can be restored', 'rollcall restore --check'],
+    ['Restore db from one snapshot', 'rollcall restore db --snapshot 4f2a9c1e'],
+    ['Return to the data from before that', 'rollcall restore --undo'],
+  ],
+  locks: true,
+  revertsOnInterrupt: true,
+  async run(values, host) {
+    const { services = [], snapshot: ids = [], check, undo } = values;
+    const conflict = CONFLICTS.find((names) => names.every((name) => values[name]));
+    if (conflict) throw new CliError('USAGE', `--${conflict[0]} cannot be combined with --${conflict[1]}`);
+    const location = await locateCluster(values, host);
+    const driver = await openClusterAt(location, host);
+    const cluster = await driver.read();
+    if (values.resume) {
+      // Taking the lock has already resumed it, unless this is a dry run.
+      if (!(await resumeRestore(driver, cluster, values, host)))
+        host.stdout.write(`${cluster.name} has no unfinished restore\n`);
+      return;
+    }
+    await requireCluster(cluster);
+    const context = createContext(driver, cluster, host);
+    const history = await History.read(cluster);
+    const request = {
+      mode: check ? 'check' : 'restore',
+      targets: undo ? [] : await chooseTargets({ services, ids, isCheck: check }, context),
+      undoes: undo ? await chooseKept(services, context) : undefined,
+      migrates: !values['skip-migrations'],
+    } as const;
+    const summaries = new Map<string, string>();
+    const restoring = await desiredRestore(request, history, context);
+    const desired = restoringApp({ ...restoring, summaries });
+    const guard = check ? {} : guardAt(location, history, async () => restoreRisks(restoring));
+    const source = request.undoes?.kept ?? 'its backups';
+    if (!(await change({ driver, cluster, desired, source, ...guard }, values, host))) return;
+    for (const service of restoring.record.services) {
+      const summary = summaries.get(service)?.replace(/\p{Cc}/gu, ' ') ?? `the data of ${source}`;
+      host.stdout.write(`${service} ${check ? 'can be' : 'was'} restored: ${summary}\n`);
+    }
+    if (!check && (await cluster.engine.volumes.exists(restoring.record.kept)))
+      host.print(msg`To return to the replaced data, run ${suggest('restore --undo')}.\n`);
+  },
+});

@@ -1,0 +1,165 @@
+/** Works out what a restore touches. It only reads. */
+import { REPOSITORY_DIRECTORY } from '@rollcall/backup';
+import { runningBackups, runningWorkload } from '../backups/deployed.ts';
+import { backedUpVolumes, dataVolumes } from '../backups/spec.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { halfReplaced } from '../cluster/overview/unfinished.ts';
+import type { DeployContext } from '../context.ts';
+import { all } from '../model/async.ts';
+import { type FoundContainer, isLive, isPlaceholder } from '../model/container.ts';
+import { CliError } from '../model/errors.ts';
+import { leavingContainers } from '../model/labels.ts';
+import { msg, suggest } from '../model/message.ts';
+import { isAnonymous, type Mount, volumeSource } from '../model/mounts.ts';
+import { containersOf, serviceContainers, serviceKeys, type Workload } from '../plan/workload.ts';
+import { readyNow } from '../readiness/wait.ts';
+import type { History } from '../releases/history.ts';
+import { type DataOwner, databaseMounts, locationsOf, planParts } from './parts.ts';
+import type { DesiredRestore } from './plan.ts';
+import type { Part, RestoreRecord, Writer } from './record.ts';
+import { holdsDump, type RestoreTarget } from './stage.ts';
+import { keptName } from './swap.ts';
+import { findWriters, rejectOtherWriters, type WriterWorkload } from './writers.ts';
+
+export interface RestoreRequest {
+  readonly mode: 'restore' | 'check';
+  readonly targets: readonly RestoreTarget[];
+  /** The earlier restore whose replaced data is the source. */
+  readonly undoes?: Pick<RestoreRecord, 'kept' | 'services'> | undefined;
+  readonly migrates: boolean;
+}
+
+/** @throws CliError `NOT_READY`, `SERVICE_UNKNOWN`, `VOLUME_IN_USE` */
+export async function desiredRestore(
+  { mode, targets, undoes, migrates }: RestoreRequest,
+  history: History,
+  context: DeployContext,
+): Promise<DesiredRestore> {
+  const containers = serviceContainers(context);
+  const mountsOf = (service: string) => {
+    const own = containers.filter((each) => each.service === service);
+    return (own.find(isLive) ?? own[0])?.mounts ?? [];
+  };
+  const running = (service: string) => fileOwner(requireWorkload(service, context), mountsOf(service));
+  const owners =
+    undoes?.services.map(running) ?? (await ownersOf(targets, ({ service }) => mountsOf(service), context));
+  const services = owners.map(({ service }) => service);
+  const backups = runningBackups(context);
+  const separate = containers
+    .filter(({ service }) => backups.some(({ spec }) => spec.backup.service === service))
+    .flatMap(({ spec, mounts }) =>
+      locationsOf({ spec, mounts: mounts.filter(({ isWritable }) => isWritable) }),
+    );
+  const parts = planParts(owners, [...separate, ...repositoryDirectories(backups)]);
+  const writers = mode === 'check' ? [] : await readWriters(services, parts, history, context);
+  const record = { services, kept: keptName(context.name, new Date()), parts, writers, migrates };
+  return { ...resumedRestore(record, context), mode, targets, ...(undoes && { undoes: undoes.kept }) };
+}
+
+export function resumedRestore(record: RestoreRecord, cluster: Cluster): DesiredRestore {
+  const writers = record.writers.flatMap((writer): WriterWorkload[] => {
+    const workload = runningWorkload(writer.service, cluster);
+    const dependsOn = writer.dependsOn.map((service) => ({ service, mustBeHealthy: false }));
+    return workload ? [{ ...workload, ...writer, dependsOn }] : [];
+  });
+  return { mode: 'resume', record, writers, targets: [] };
+}
+
+/** @throws CliError `SERVICE_UNKNOWN` */
+export function requireWorkload(service: string, cluster: Cluster): Workload {
+  const workload = runningWorkload(service, cluster);
+  if (workload) return workload;
+  throw new CliError('SERVICE_UNKNOWN', `${service} has no container whose data could be restored`, {
+    advice: msg`Define it in the Compose file, and run ${suggest('deploy')}.`,
+  });
+}
+
+export function repositoryDirectories(backups: readonly Workload[]): string[] {
+  return backups.flatMap(({ spec }) => volumeSource(spec.volumes?.[REPOSITORY_DIRECTORY] ?? '') ?? []);
+}
+
+export function mountOf(path: string, source: string): Mount {
+  return { type: source.startsWith('/') ? 'bind' : 'volume', source, path, isWritable: true };
+}
+
+/** Those with the most consistent kind of snapshot come first. The images of the databases must be resolved. */
+export async function ownersOf(
+  targets: readonly RestoreTarget[],
+  mountsOf: (workload: Workload) => readonly Mount[] | Promise<readonly Mount[]>,
+  { engine }: Cluster,
+): Promise<DataOwner[]> {
+  const rank = ({ snapshot }: RestoreTarget) => ['sqlite', 'volumes'].indexOf(snapshot.kind);
+  return await all(
+    targets.toSorted((a, b) => rank(a) - rank(b)),
+    async ({ workload, backup, snapshot }) => {
+      if (!workload) {
+        const mounts = Object.entries(backedUpVolumes(backup.spec)).map((entry) => mountOf(...entry));
+        return { service: snapshot.service, mounts, data: mounts };
+      }
+      const owner = fileOwner(workload, await mountsOf(workload));
+      if (!holdsDump(snapshot))
+        return { ...owner, data: owner.data.filter(({ path }) => path in dataVolumes(workload.spec)) };
+      const { spec, imageId = spec.image } = workload;
+      const [volumes, variables = {}] = await Promise.all([
+        engine.imageVolumes(imageId),
+        engine.imageVariables(imageId),
+      ]);
+      return { ...owner, data: databaseMounts({ spec, mounts: owner.data }, { volumes, variables }) };
+    },
+  );
+}
+
+function fileOwner({ service, spec }: Workload, mounts: readonly Mount[]): DataOwner {
+  const data = mounts.filter(
+    (each) => each.isWritable && (isAnonymous(each) || each.path in dataVolumes(spec)),
+  );
+  return { service, spec, mounts, data };
+}
+
+async function readWriters(
+  restored: readonly string[],
+  parts: readonly Part[],
+  history: History,
+  context: DeployContext,
+): Promise<Writer[]> {
+  // Jobs run again in the order in which they ran last.
+  const containers = serviceContainers(context).sort((a, b) => a.createdAt.getTime() - b.createdAt.getTime());
+  rejectOtherWriters(
+    parts,
+    [...containers, ...leavingContainers(context)].map(({ id }) => id),
+    context,
+  );
+  const workloads = serviceKeys(containers).flatMap(({ service }) => {
+    const { dependsOn = [] } = history.current?.services.find((each) => each.service === service) ?? {};
+    const workload = runningWorkload(service, context);
+    return workload ? [{ ...workload, dependsOn }] : [];
+  });
+  const isUp = (each: FoundContainer) => isLive(each) || each.state === 'restarting';
+  const ready = await readyNow(
+    containers.filter((each) => each.role === 'backend' && isLive(each)),
+    context,
+  );
+  return findWriters(workloads, restored, parts, context).map(({ service, role, count, spec, dependsOn }) => {
+    if (halfReplaced(context).some((each) => each.service === service)) {
+      throw new CliError(
+        'NOT_READY',
+        `${service} cannot be stopped for a restore, because its deploy was interrupted`,
+        {
+          advice: msg`Run ${suggest('deploy')} or ${suggest('rollback')} first.`,
+        },
+      );
+    }
+    const own = containersOf({ service, role }, containers).filter((each) => !isPlaceholder(each));
+    const mustRun = restored.includes(service) || spec.isJob === true;
+    const starting = mustRun && !own.some(isUp) ? own : own.filter(isUp);
+    return {
+      service,
+      role,
+      count,
+      nodes: starting.map(({ node }) => node),
+      isRequired:
+        mustRun || starting.some((each) => (role === 'plain' ? isLive(each) : ready.includes(each))),
+      dependsOn: dependsOn.map((each) => each.service),
+    };
+  });
+}

@@ -1,0 +1,103 @@
+/** Records a restore on the server, in a container that never starts, so that any later command can finish it. */
+import * as v from 'valibot';
+import type { Cluster } from '../cluster/cluster.ts';
+import type { Overview } from '../cluster/overview/overview.ts';
+import type { DeployContext } from '../context.ts';
+import { all, poll } from '../model/async.ts';
+import { CliError } from '../model/errors.ts';
+import { RESTORE_LABEL } from '../model/labels.ts';
+import { msg, suggest } from '../model/message.ts';
+
+/** On the containers and volumes that do not outlast a restore. Its value is the cluster's name. */
+export const SCRATCH_LABEL = 'rollcall.scratch';
+
+const names = v.array(v.string());
+
+const part = v.object({
+  service: v.string(),
+  /** In the service's container. */
+  path: v.string(),
+  /** The name of a volume, or a path on the host. */
+  source: v.string(),
+  /** Empty if the whole volume is mounted. */
+  subpath: v.string(),
+  /** The relative paths that belong to another mount. */
+  spared: names,
+});
+
+const writer = v.object({
+  service: v.string(),
+  role: v.picklist(['backend', 'plain']),
+  count: v.number(),
+  /** Those to start afterwards. */
+  nodes: names,
+  /** The restore fails unless it becomes ready. */
+  isRequired: v.boolean(),
+  dependsOn: names,
+});
+
+const record = v.object({
+  services: names,
+  /** The volume for the data that is replaced. */
+  kept: v.string(),
+  parts: v.array(part),
+  writers: v.array(writer),
+  migrates: v.boolean(),
+});
+
+/** A mount whose content a restore may replace. */
+export type Part = v.InferOutput<typeof part>;
+/** A service that is stopped in the meantime. */
+export type Writer = v.InferOutput<typeof writer>;
+export type RestoreRecord = v.InferOutput<typeof record>;
+
+type Place = Pick<DeployContext, 'name' | 'engine' | 'clock'>;
+
+export const markerName = (cluster: string) => `rollcall.restore.${cluster}`;
+
+/** @throws CliError `RESTORE_FAILED` if the record is unreadable */
+export function unfinishedRestore({ name, all }: Pick<Cluster, 'name' | 'all'>): RestoreRecord | undefined {
+  const marker = all.find((each) => each.name === markerName(name));
+  if (!marker) return undefined;
+  const parsed = v.safeParse(v.pipe(v.string(), v.parseJson(), record), marker.labels[RESTORE_LABEL]);
+  if (parsed.success) return parsed.output;
+  throw new CliError(
+    'RESTORE_FAILED',
+    `another version of Rollcall has left a restore of ${name} unfinished`,
+    {
+      advice: msg`Run ${suggest('restore --resume')} with that version.`,
+    },
+  );
+}
+
+export function restoreProblems({ name, all }: Cluster): Overview['problems'] {
+  if (!all.some((each) => each.name === markerName(name))) return [];
+  const problem = msg`a restore has not finished; unless it is still running, run ${suggest('restore --resume')}`;
+  return [{ node: name, problem }];
+}
+
+/** For commands without the cluster's lock, which cannot resume it. @throws CliError `VOLUME_IN_USE` */
+export function rejectDuringRestore(cluster: Cluster, service?: string): void {
+  if (!unfinishedRestore(cluster)?.writers.some((each) => each.service === (service ?? each.service))) return;
+  throw new CliError('VOLUME_IN_USE', `${service ?? cluster.name} uses data whose restore has not finished`, {
+    advice: msg`Wait for the restore. If it was interrupted, run ${suggest('restore --resume')}.`,
+  });
+}
+
+export async function markRestore(restore: RestoreRecord, place: Place): Promise<void> {
+  const labels = { [RESTORE_LABEL]: JSON.stringify(restore) };
+  if (!(await place.engine.reserve(markerName(place.name), labels)))
+    throw new CliError('CLUSTER_TAKEN_OVER', `another restore of ${place.name} has begun`);
+  // `docker container prune` may have removed the record of an earlier one.
+  await removeScratch(place);
+}
+
+export async function removeScratch({ name, engine, clock }: Place): Promise<void> {
+  // The engine may already be removing a container, whose volumes are in use until that is done.
+  await poll({ clock }, { everyMs: 100, timeoutMs: 60_000 }, async () => {
+    const containers = (await engine.containers()).filter(({ labels }) => labels[SCRATCH_LABEL] === name);
+    await all(containers, ({ id }) => engine.remove(id));
+    return containers.length === 0;
+  });
+  await all(await engine.volumes.list(`${SCRATCH_LABEL}=${name}`), (each) => engine.removeVolume(each.name));
+}
