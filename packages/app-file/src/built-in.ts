@@ -13,6 +13,7 @@ import {
 } from '@rollcall/deploy';
 import { backupServices } from './backup/services.ts';
 import type { BuiltIn } from './file/app.ts';
+import { monitorServices } from './notify/monitor.ts';
 import type { LoadedApp } from './read-app.ts';
 
 /** @param specs those of the file's services */
@@ -23,7 +24,10 @@ export async function builtInWorkloads(
 ): Promise<{ workloads: Workload[]; secrets: SecretTexts }> {
   const unlisted = serviceContainers(cluster).filter(({ spec }) => !spec?.isFromFile);
   const taken = [...specs, ...unlisted].flatMap(({ service }) => service ?? []);
-  const builtIns = [...(await backupServices(app, project, specs, taken))];
+  const builtIns = [
+    ...(await backupServices(app, project, specs, taken)),
+    ...monitorServices(app, specs, taken),
+  ];
   const resolved = await Promise.all(builtIns.map((each) => resolve(each, cluster)));
   return {
     workloads: resolved.map(({ workload }) => workload),

@@ -47,6 +47,8 @@ export interface DeployContext extends Cluster, Session {
   readonly keyFile: (() => Promise<Omit<FileForContainer, 'owner'>>) | undefined;
   /** The secrets that new containers may need. */
   readonly secrets: SecretTexts;
+  /** Collects the times of backups during a change, for a monitor that may not exist yet. */
+  readonly succeededBackups?: Record<string, number>;
 }
 
 /** The command-line options that control a rollout. Times are in seconds. */

@@ -36,6 +36,8 @@ export interface Hosts {
   readonly title: string;
   /** The name of the host that the CLI is connected to. */
   primary(): Promise<string | undefined>;
+  /** The names of the hosts that should be serving the cluster, including those that are down. */
+  inService(): Promise<string[]>;
 }
 
 /** What a driver for several hosts requires of an app file. It publishes the ports on all addresses. */

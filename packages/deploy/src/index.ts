@@ -319,6 +319,11 @@ export {
   serviceFlag,
   serviceVariable,
 } from './model/service-variables.ts';
+export type { Announcement } from './monitor/announcement.ts';
+export { askMonitor, deployedWebhook, reportBackups } from './monitor/client.ts';
+export { executeMonitored } from './monitor/monitored.ts';
+export { withAlerts } from './monitor/overview.ts';
+export { MONITOR_SECRET, monitorSpec } from './monitor/spec.ts';
 export type { Batch } from './plan/batches.ts';
 export { type Change, isDeployed, otherChange, type ServiceChange, serviceChanges } from './plan/changes.ts';
 export { type CheckedPlan, checkedPlan } from './plan/checked-plan.ts';

@@ -13,6 +13,7 @@ import type { SwarmSettings } from '@rollcall/drivers';
 import * as v from 'valibot';
 import { backupKeys } from '../backup/keys.ts';
 import { mountDecisions, serverDirectory } from '../mounts/decisions.ts';
+import { notifyKeys } from '../notify/keys.ts';
 import { previewKeys } from '../preview/keys.ts';
 import type { Problem } from './problems.ts';
 import { scheduleKeys } from './schedule.ts';
@@ -107,6 +108,7 @@ export const clusterExtension = mapping(
     mounts: mountDecisions,
     swarm,
     preview: previewKeys,
+    notify: notifyKeys,
     backup: backupKeys,
     https: boolean,
     http: port,

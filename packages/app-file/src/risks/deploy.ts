@@ -22,6 +22,7 @@ import type { Project } from '../file/project.ts';
 import { mappingAt } from '../file/values.ts';
 import { parseWritten } from '../file/yaml.ts';
 import type { PreparedImage } from '../images/images.ts';
+import { notifyRisks } from '../notify/monitor.ts';
 import type { LoadedApp } from '../read-app.ts';
 import { commitRisks, fileRisks, readOwnership, takeoverRisk } from './source.ts';
 
@@ -52,6 +53,7 @@ export async function deployRisks(
     ...riskyChanges([...removals, ...lostBuiltIns(plan, cluster)]),
     ...(await dataRisks(targets, cluster, { imageVolumes, renewed, left: history.app.left ?? [] })),
     ...portRisks(runningSpecs(cluster), [...startedSpecs(plan), ...balancers.map(({ spec }) => spec)]),
+    ...(await notifyRisks(app, cluster)),
     ...riskyChanges(dropsProtection ? [`${app.name} is no longer protected`] : []),
   ];
 }

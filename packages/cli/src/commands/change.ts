@@ -1,6 +1,7 @@
 /** Every command that changes a cluster does so through this file. */
 
 import {
+  type Announcement,
   type CheckedPlan,
   type Cluster,
   checkedPlan,
@@ -8,7 +9,7 @@ import {
   type DesiredApp,
   type Driver,
   type DriverContext,
-  execute,
+  executeMonitored,
   type Risk,
   type RolloutOptions,
   storageWarnings,
@@ -43,6 +44,8 @@ interface ChangeRequest extends Intent {
     /** @returns the intent with what the images have revealed, if any were transferred */
     deliver(): Promise<Intent | undefined>;
   };
+  /** For the webhook. A deploy and a rollback need none, and `none` also leaves the monitor's alerts on. */
+  readonly announcement?: Announcement | 'none' | undefined;
   readonly overrides?: Pick<DriverContext, 'read' | 'keyFile'>;
 }
 
@@ -86,7 +89,7 @@ export async function change(
   }
   for (const warning of await storageWarnings(plan, cluster)) progress.warn(warning);
   if (options['dry-run']) return undefined;
-  await execute(plan, context);
+  await executeMonitored(plan, context, request.announcement);
   return { isChanged: plan.changes.length > 0 };
 }
 

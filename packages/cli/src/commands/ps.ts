@@ -1,4 +1,10 @@
-import { absentClusterAdvice, clientAddressWarnings, joinText } from '@rollcall/deploy';
+import {
+  absentClusterAdvice,
+  askMonitor,
+  clientAddressWarnings,
+  joinText,
+  withAlerts,
+} from '@rollcall/deploy';
 import { upgradeWarnings } from '@rollcall/drivers';
 import { overviewText } from '../output/overview-text.ts';
 import { createPaint } from '../output/text.ts';
@@ -28,11 +34,13 @@ export const ps = defineCommand({
     const { stdout, stderr, progress } = host;
     const orchestrator = await openCluster(values, host);
     const found = await orchestrator.read();
-    const [overview, ...warnings] = await Promise.all([
+    const [observed, monitor, ...warnings] = await Promise.all([
       orchestrator.status(found),
+      askMonitor({}, found, host.clock),
       clientAddressWarnings(found),
       upgradeWarnings(found, host),
     ]);
+    const overview = withAlerts(observed, monitor, found);
     const { machines, ...report } = overview;
     if (asJson) host.printJson({ ...report, swarm: machines });
     else if (overview.nodes.length > 0)

@@ -24,7 +24,7 @@ const NOTHING = '-';
 
 /** What `ps` prints: the balancers, the nodes, and what needs attention. */
 export function overviewText(overview: Overview, now: Date, paint: Paint, engineHost?: string): Text {
-  const { services, refused, problems } = overview;
+  const { services, refused } = overview;
   const titles = new Map(
     overview.nodes.map((line) => [line.node, line.container?.sharesNodeName ? line.node : lineTitle(line)]),
   );
@@ -42,14 +42,6 @@ export function overviewText(overview: Overview, now: Date, paint: Paint, engine
       });
   const others = isPlain(overview) ? [] : nodes.filter(({ service }) => service === null);
   const rejections = refused.map(({ by, name, reason }) => `${name} (at ${by}): ${reason}`);
-  const problemLines = [
-    ...(overview.machines ?? []).flatMap((host) =>
-      host.problems.map((problem) => msg`${host.name}: ${problem}`),
-    ),
-    ...problems.map(
-      ({ node, container, problem }) => msg`${container ?? titles.get(node) ?? node}: ${problem}`,
-    ),
-  ];
   const parts = [
     hostsTable(overview, paint),
     containersTable('BALANCER', balancers, now, paint, ['ADDRESSES'], (line) => [
@@ -59,16 +51,40 @@ export function overviewText(overview: Overview, now: Date, paint: Paint, engine
     others.length > 0 ? `${paint('cyan', 'UNKNOWN SERVICE')}\n${nodesTable(others, titles, now, paint)}` : '',
     plainTable('LEAVING', overview.leaving, now, paint),
     plainTable('PLAIN', overview.plain, now, paint),
+    backupsTable(overview, now),
     certificatesTable(overview.hosts, now),
     trustNote(overview, paint),
     ...routeNotes(overview, paint),
     list('Rejected members', rejections, paint),
-    list('Problems', problemLines, paint),
+    list('Problems', problemLines(overview, titles, now), paint),
   ];
   return joinText(
     parts.filter((part) => part !== ''),
     '\n',
   );
+}
+
+function problemLines(
+  { machines = [], problems }: Overview,
+  titles: ReadonlyMap<string, string>,
+  now: Date,
+): Text[] {
+  const ofHosts = machines.flatMap((host) => host.problems.map((problem) => msg`${host.name}: ${problem}`));
+  const lines = problems.flatMap(({ node, container, problem, alert }) => {
+    if (!alert) return msg`${container ?? titles.get(node) ?? node}: ${problem}`;
+    const duration = alert.since ? ` (${age(now.getTime() - Date.parse(alert.since))})` : '';
+    const details = [...(alert.kind === 'host' ? ofHosts : []), ...alert.details];
+    return [msg`${problem}${duration}`, ...details.map((detail) => msg`  ${detail}`)];
+  });
+  return problems.some(({ alert }) => alert?.kind === 'host') ? lines : [...ofHosts, ...lines];
+}
+
+function backupsTable({ backups = [] }: Overview, now: Date): string {
+  const rows = backups.map(({ service, succeededAt }) => [
+    service,
+    succeededAt ? `${age(now.getTime() - Date.parse(succeededAt))} ago` : 'none yet',
+  ]);
+  return rows.length > 0 ? table(['BACKUP', 'LAST SUCCESS'], rows) : '';
 }
 
 /** Whether service headings can be omitted, because the default service receives all requests. */

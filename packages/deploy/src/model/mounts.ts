@@ -1,6 +1,7 @@
 /** The volumes and host directories in which apps keep their data. */
 import { posix } from 'node:path';
 import { SCHEDULE_DIRECTORY } from '@rollcall/backend';
+import { MONITOR_DIRECTORY } from '@rollcall/monitor';
 
 /** A volume or a directory of the host, mounted in a container. */
 export interface Mount {
@@ -35,7 +36,10 @@ export function isAnonymous({ type, source }: Mount): boolean {
 
 /** Whether the volume is Rollcall's own, and so is removed with the last container that has it. */
 export function isRuntimeVolume(mount: Mount): boolean {
-  if (mount.type === 'volume' && [HOLDER_SOCKETS, GATEWAY_DIRECTORY, SCHEDULE_DIRECTORY].includes(mount.path))
+  if (
+    mount.type === 'volume' &&
+    [HOLDER_SOCKETS, GATEWAY_DIRECTORY, SCHEDULE_DIRECTORY, MONITOR_DIRECTORY].includes(mount.path)
+  )
     return true;
   return isAnonymous(mount) && RUNTIME_PATHS.includes(mount.path);
 }

@@ -33,6 +33,10 @@ export class SwarmDriver extends DockerDriver {
     title: 'a Swarm',
     primary: async () =>
       (await this.#engine.api.hosts()).find(({ id }) => id === this.#engine.managerId)?.name,
+    inService: async () =>
+      (await this.#engine.lastState()).hosts
+        .filter(({ isMember, isDrained, state }) => isMember && !isDrained && state !== 'unavailable')
+        .map(({ name }) => name),
   };
   readonly #engine: SwarmEngine;
   readonly #settings: SwarmSettings | undefined;

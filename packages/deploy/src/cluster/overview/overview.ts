@@ -60,13 +60,21 @@ export interface Overview {
   readonly refused: readonly { readonly by: string; readonly name: string; readonly reason: string }[];
   /** Absent for a cluster on one host. */
   readonly machines?: readonly MachineLine[];
-  /** The problems that the nodes or the engine report. */
+  /** The problems that the nodes, the engine or the monitor report. */
   readonly problems: readonly {
     readonly node: string;
     /** The container's name, if several containers have this node name. */
     readonly container?: string;
     readonly problem: Text;
+    /** Set if it is the monitor's. `node` is then its subject, which `problem` names. Times are in ISO 8601. */
+    readonly alert?: {
+      readonly kind: string;
+      readonly since: string | null;
+      readonly details: readonly Text[];
+    };
   }[];
+  /** The last success of each backup. Absent unless a monitor responds. */
+  readonly backups?: readonly { readonly service: string; readonly succeededAt: string | null }[];
 }
 
 export interface NodeLine {

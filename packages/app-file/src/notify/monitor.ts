@@ -1,0 +1,40 @@
+/** The monitor of an app that has notifications, a heartbeat or backups. */
+import {
+  builtInName,
+  type Cluster,
+  deployedWebhook,
+  MONITOR_SECRET,
+  monitorSpec,
+  type Risk,
+  riskyChanges,
+  type Spec,
+} from '@rollcall/deploy';
+import { formatOf, type MonitorConfig } from '@rollcall/monitor';
+import type { App, BuiltIn } from '../file/app.ts';
+
+function hasMonitor({ cluster: { notify, backup } }: App): boolean {
+  return Boolean(notify?.url || notify?.heartbeat || backup?.repository);
+}
+
+/** @param specs those of the file's services */
+export function monitorServices(app: App, specs: readonly Spec[], taken: readonly string[]): BuiltIn[] {
+  if (!hasMonitor(app)) return [];
+  const { url, format, heartbeat, interval } = app.cluster.notify ?? {};
+  const config: MonitorConfig = {
+    app: app.name,
+    webhook: url ? { url, format: format || formatOf(url) } : undefined,
+    heartbeat: heartbeat || undefined,
+    intervalMs: interval,
+  };
+  const plain = specs.filter((spec) =>
+    app.services.some(({ service, role }) => service === spec.service && role === 'plain'),
+  );
+  const spec = { ...monitorSpec(app.name, plain), service: builtInName('monitor', taken) };
+  return [{ spec, files: new Map([[MONITOR_SECRET, Buffer.from(JSON.stringify(config))]]) }];
+}
+
+/** The removal of the whole monitor is a risk like that of any service. */
+export async function notifyRisks(app: App, cluster: Cluster): Promise<Risk[]> {
+  const losesWebhook = hasMonitor(app) && !app.cluster.notify?.url && (await deployedWebhook(cluster));
+  return riskyChanges(losesWebhook ? ['notifications are turned off: x-rollcall.notify has no url'] : []);
+}

@@ -1,0 +1,77 @@
+/** Lists what should be running after a command. A crashed container is included, or any command would end its alert. */
+import type { Expected } from '@rollcall/monitor';
+import { allContainers, type Cluster } from '../cluster/cluster.ts';
+import { finishedIds } from '../cluster/finished.ts';
+import type { Hosts } from '../driver.ts';
+import { all } from '../model/async.ts';
+import { type FoundContainer, isPlaceholder, type Spec } from '../model/container.ts';
+import { exposedPorts } from '../model/image-config.ts';
+import { plainContainers } from '../model/labels.ts';
+import { hasSchedule } from '../model/schedule.ts';
+import { NO_PORT } from '../model/service-variables.ts';
+import { serviceKeys } from '../plan/workload.ts';
+import type { Release } from '../releases/release.ts';
+import { findMonitor } from './client.ts';
+import { isMonitor } from './spec.ts';
+
+export async function readExpected(
+  cluster: Cluster,
+  release: Release | undefined,
+  hosts: Hosts | undefined,
+): Promise<Expected> {
+  const [finished, host, members] = await Promise.all([
+    finishedIds(plainContainers(cluster), cluster.engine),
+    hosts?.primary(),
+    hosts?.inService(),
+  ]);
+  const reachable = findMonitor(cluster)?.networks ?? [];
+  const lasting = allContainers(cluster)
+    .filter((each) => !isPlaceholder(each) && !isMonitor(each) && !each.spec?.isJob && !finished.has(each.id))
+    .filter(({ role, networks }) => role !== 'plain' || networks.some((name) => reachable.includes(name)));
+  // Of the containers in one slot, only one is meant to run.
+  const runningLast = lasting.toSorted(
+    (a, b) => Number(a.state === 'running') - Number(b.state === 'running'),
+  );
+  const wanted = [...new Map(runningLast.map((each) => [each.slot, each])).values()];
+
+  const services = await all(
+    serviceKeys(wanted),
+    async ({ service, role }): Promise<Expected['services'][number]> => {
+      const own = wanted.filter((each) => each.service === service && each.role === role);
+      if (role === 'plain') {
+        const containers = await all(own, (each) => probeTarget(each, cluster));
+        return { kind: 'container', service, containers, ...(own.some(mayFinish) && { mayFinish: true }) };
+      }
+      const dependsOn = release?.services
+        .find((each) => each.service === service)
+        ?.dependsOn?.map((each) => each.service);
+      return { kind: nodeKind(own[0]?.spec), service, nodes: own.map(({ node }) => node), dependsOn };
+    },
+  );
+  const balancers = wanted.filter(({ role }) => role === 'balancer');
+  // A host that is down has no containers.
+  const onHosts = members?.map((name) => ({
+    node: balancers.find((each) => each.host === name)?.node ?? name,
+    host: name,
+  }));
+  return { services, balancers: onHosts ?? balancers.map(({ node }) => ({ node })), host };
+}
+
+/** A script that is still running looks like a server. */
+function mayFinish({ finishing, state }: FoundContainer): boolean {
+  return finishing !== undefined && state === 'running';
+}
+
+function nodeKind(spec: Spec | undefined) {
+  if (hasSchedule(spec)) return spec?.backup ? 'backup' : 'job';
+  return spec?.env['ROLLCALL_PORT'] === NO_PORT ? 'worker' : 'service';
+}
+
+async function probeTarget({ id, name, imageId, spec }: FoundContainer, { engine }: Cluster) {
+  const { exposedPorts: exposed = [], ports: published = [] } = spec?.extras ?? {};
+  const declared = [...exposed, ...published.map(({ target }) => target)].flatMap(
+    (port) => Number(port.replace(/\/tcp$/, '')) || [],
+  );
+  const image = await engine.finishedImage(imageId);
+  return { id, name, ports: [...new Set([...declared, ...exposedPorts(image?.config ?? {})])] };
+}

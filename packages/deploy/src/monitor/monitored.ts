@@ -1,0 +1,126 @@
+/** Keeps the monitor informed while a command changes its app. Nothing here makes the command fail. */
+import { randomUUID } from 'node:crypto';
+import { parseConfig, post, type Webhook } from '@rollcall/monitor';
+import { pendingRelease } from '../cluster/pending.ts';
+import type { DriverContext } from '../driver.ts';
+import { execute } from '../execute/execute.ts';
+import { CliError } from '../model/errors.ts';
+import { msg, suggest } from '../model/message.ts';
+import type { CheckedPlan } from '../plan/checked-plan.ts';
+import type { DesiredApp } from '../plan/desired.ts';
+import { History } from '../releases/history.ts';
+import { type Announcement, announcementOf, type CommandEvent, eventOf } from './announcement.ts';
+import { askMonitor, deployedWebhook, findMonitor } from './client.ts';
+import { readExpected } from './expected.ts';
+import { isMonitor, MONITOR_SECRET } from './spec.ts';
+
+/** If the command is killed, alerts resume after this time. */
+const QUIET_SECONDS = 90;
+const RENEWAL_MS = 30_000;
+
+interface Outcome {
+  readonly desired: DesiredApp;
+  readonly announcement: Announcement | undefined;
+  /** Undefined after a success. */
+  readonly error: unknown;
+}
+
+/**
+ * Executes a plan. Its restarts cause no alerts, and afterwards the monitor expects what it has left.
+ *
+ * @param announcement `none` for a plan that does not affect the app
+ */
+export async function executeMonitored(
+  plan: CheckedPlan,
+  outer: DriverContext,
+  announcement: Announcement | 'none' | undefined = announcementOf(plan),
+): Promise<void> {
+  const { desired } = plan;
+  if (announcement === 'none' || !(findMonitor(outer) || desired.workloads?.some(isMonitor)))
+    return await execute(plan, outer);
+
+  const context = { ...outer, succeededBackups: {} };
+  const ended = new AbortController();
+  await askMonitor({ quietSeconds: QUIET_SECONDS }, context, context.clock);
+  const renewing = renewQuiet(context, ended.signal);
+  const end = async (error?: unknown) => {
+    if (ended.signal.aborted) return;
+    ended.abort();
+    await renewing;
+    // The command that has taken over the lock speaks for the app.
+    if (!(context.signal.reason instanceof CliError))
+      await conclude({ desired, announcement, error }, context);
+  };
+  // The wait for a worker's last job may take hours, and is no longer part of the change.
+  const unlock: DriverContext['unlock'] = async (options) => {
+    if (options?.isFinal) await end();
+    await context.unlock(options);
+  };
+  try {
+    await execute(plan, { ...context, unlock });
+  } catch (error) {
+    await end(error);
+    throw error;
+  }
+  await end();
+}
+
+async function renewQuiet(context: DriverContext, ended: AbortSignal): Promise<void> {
+  const { clock, read } = context;
+  for (;;) {
+    await clock.sleep(RENEWAL_MS, ended).catch(() => undefined);
+    if (ended.aborted) return;
+    // The command may have replaced the monitor.
+    await askMonitor({ quietSeconds: QUIET_SECONDS }, await read().catch(() => context), clock);
+  }
+}
+
+async function conclude({ desired, announcement, error }: Outcome, context: DriverContext): Promise<void> {
+  const { clock, progress, succeededBackups: backups } = context;
+  const {
+    cluster = context,
+    release,
+    expected,
+    webhook,
+  } = (await readResult(context).catch(() => undefined)) ?? {};
+  const event = announcement && eventOf(announcement, error, release);
+  const status =
+    expected && (await askMonitor({ quietSeconds: 0, expected, backups, event }, cluster, clock));
+  if (!status && findMonitor(cluster))
+    progress.warn(
+      msg`the monitor did not respond, so its alerts may be wrong or missing. Run ${suggest('deploy')}.`,
+    );
+  if (!event) return;
+  for (const { kind, text } of status?.problems ?? [])
+    if (['webhook', 'heartbeat'].includes(kind)) progress.warn(text);
+  // A deploy may fail before it has given the webhook to a monitor.
+  const fallback = !(status && webhook) && (desiredWebhook(desired) ?? webhook);
+  if (fallback) await postDirectly(fallback, event, context);
+}
+
+async function readResult({ driver }: DriverContext) {
+  const cluster = await driver.read();
+  const [{ current }, webhook] = await Promise.all([History.read(cluster), deployedWebhook(cluster)]);
+  const expected = findMonitor(cluster) && (await readExpected(cluster, current, driver.hosts));
+  return { cluster, webhook, expected, release: pendingRelease(cluster) === undefined ? current : undefined };
+}
+
+function desiredWebhook({ workloads, secrets }: DesiredApp): Webhook | undefined {
+  const config = secrets?.get(workloads?.find(isMonitor)?.spec.secrets?.[MONITOR_SECRET] ?? '');
+  return config && parseConfig(String(config)).webhook;
+}
+
+async function postDirectly(
+  webhook: Webhook,
+  event: CommandEvent,
+  { name, progress }: DriverContext,
+): Promise<void> {
+  const delivery = await post(webhook, {
+    ...event,
+    id: randomUUID(),
+    app: name,
+    time: new Date().toISOString(),
+  });
+  if (delivery.outcome !== 'delivered')
+    progress.warn(`could not post to the webhook from this machine: ${delivery.reason}.`);
+}

@@ -1,0 +1,66 @@
+/** Adds what the monitor knows to an overview. */
+import type { MonitorStatus } from '@rollcall/monitor';
+import { allContainers, type Cluster } from '../cluster/cluster.ts';
+import type { Overview } from '../cluster/overview/overview.ts';
+import type { FoundContainer } from '../model/container.ts';
+import { msg, suggest } from '../model/message.ts';
+import { findMonitor } from './client.ts';
+
+type Alert = Pick<MonitorStatus['problems'][number], 'kind' | 'subject' | 'text'> & {
+  readonly since?: number;
+};
+
+const RUN_KINDS = ['job', 'backup'];
+
+/**
+ * Each alert is one problem, with those of its containers as details.
+ *
+ * @param status undefined if the monitor did not respond
+ */
+export function withAlerts(
+  overview: Overview,
+  status: MonitorStatus | undefined,
+  cluster: Cluster,
+): Overview {
+  const monitor = findMonitor(cluster);
+  if (!monitor) return overview;
+  const alerts: readonly Alert[] = status?.problems ?? [
+    {
+      kind: 'monitor',
+      subject: monitor.service,
+      text: 'The monitor is not responding, so no notifications are sent.',
+    },
+  ];
+  const containers = allContainers(cluster);
+  const found = overview.problems.flatMap((line) => {
+    const container = containers.find(({ node }) => node === line.node);
+    const alert = alerts.find(
+      (each) => each.subject === line.node || (container && concerns(each, container)),
+    );
+    // The monitor repeats a node's report of a failed run, and also knows of a later `rollcall backup`.
+    const isJudged = alert ? RUN_KINDS.includes(alert.kind) : status && container?.spec?.backup;
+    return isJudged && container?.state === 'running' ? [] : [{ line, alert }];
+  });
+  const linesOf = (alert: Alert | undefined) =>
+    found.filter((each) => each.alert === alert).map(({ line }) => line);
+  const problems = alerts.map((alert) => {
+    const { kind, subject: node = cluster.name, text, since } = alert;
+    const details = linesOf(alert).map((line) => msg`${line.node}: ${line.problem}`);
+    if (!status && details.length === 0) details.push(msg`See ${suggest(`logs ${node}`)}.`);
+    return { node, problem: text, alert: { kind, since: isoTime(since), details } };
+  });
+  const backups = status?.backups.map(({ service, succeededAt }) => ({
+    service,
+    succeededAt: isoTime(succeededAt),
+  }));
+  return { ...overview, problems: [...problems, ...linesOf(undefined)], ...(backups && { backups }) };
+}
+
+function concerns({ kind, subject }: Alert, { role, service, closedPorts }: FoundContainer): boolean {
+  if (role !== 'balancer') return subject === service;
+  return kind === 'port' ? closedPorts !== undefined : kind === 'balancer' && subject === undefined;
+}
+
+function isoTime(ms: number | undefined): string | null {
+  return ms === undefined ? null : new Date(ms).toISOString();
+}
