@@ -6,7 +6,7 @@ import type { DriverContext } from '../driver.ts';
 import { CliError } from '../model/errors.ts';
 import { msg, suggest } from '../model/message.ts';
 import { requireWorkload } from './desired.ts';
-import { holdsDump, type RestoreTarget } from './stage.ts';
+import type { RestoreTarget } from './stage.ts';
 import { keptVolumes } from './swap.ts';
 
 /** @param ids complete or abbreviated @throws CliError `BACKUP_ABSENT`, `USAGE` */
@@ -85,15 +85,6 @@ export async function chooseTargets(
     )
       return [];
     const snapshot = snapshotFor(service, named, snapshots);
-    if (holdsDump(snapshot) && snapshot.kind !== kind) {
-      throw new CliError(
-        'USAGE',
-        `the snapshot ${snapshot.id.slice(0, 8)} is a ${snapshot.kind} dump, but ${service} is now backed up as ${kind}`,
-        {
-          advice: 'Choose another one with --snapshot, or deploy the earlier setting first.',
-        },
-      );
-    }
     return [{ workload: isCertificates ? undefined : requireWorkload(service, context), backup, snapshot }];
   });
   if (targets.length > 0) return targets;
