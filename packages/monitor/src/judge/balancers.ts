@@ -2,7 +2,7 @@
 import type { Observation, SeenNode } from '../observe/observation.ts';
 import type { Expected } from '../protocol.ts';
 import { type Crashes, judgeCrashes } from './crashes.ts';
-import { type Fault, type Finding, type Findings, isFault, OUTAGE_DELAY } from './finding.ts';
+import { type Fault, type Finding, type Findings, isFault, OUTAGE_DELAY, worstOf } from './finding.ts';
 
 export function balancersOf({ nodes }: Observation): SeenNode[] {
   return nodes.filter(({ tags }) => tags.role === 'balancer');
@@ -20,11 +20,8 @@ export function judgeBalancers(expected: Expected, seen: Observation, crashes: C
   const working = live.filter(
     ({ state, report }) => state || !report || report.isHealthy || report.isDrained,
   );
-  const loops = live.map(({ name }) => judgeCrashes('A balancer', name, crashes));
-  const loop = loops.find(isFault);
-  const stability = loop
-    ? { ...loop, subject: undefined }
-    : (loops.find((each) => each !== 'good') ?? 'good');
+  const loop = worstOf(live.map(({ name }) => judgeCrashes('A balancer', name, crashes)));
+  const stability = isFault(loop) ? { ...loop, subject: undefined } : loop;
   const closed = live.flatMap(({ report }) => report?.closed ?? []);
   return [
     ['balancers:all', working.length === 0 ? ALL_DOWN : 'good'],

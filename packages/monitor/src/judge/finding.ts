@@ -30,6 +30,10 @@ export function isFault(finding: Finding | undefined): finding is Fault {
   return typeof finding === 'object';
 }
 
+export function worstOf(findings: readonly Finding[]): Finding {
+  return findings.find(isFault) ?? (findings.includes('unknown') ? 'unknown' : 'good');
+}
+
 export function excused(finding: Finding, isExcused: boolean): Finding {
   return isExcused && isFault(finding)
     ? { ...finding, delay: Math.max(finding.delay, EXCUSED_DELAY) }

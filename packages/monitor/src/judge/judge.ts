@@ -68,13 +68,16 @@ function judgeServices(state: State, seen: Observation, crashes: Crashes): Findi
       wanted.kind === 'container'
         ? containerInstances(wanted, state, seen)
         : nodeInstances(wanted, expected, seen);
-    const { whole, part } = judgeService(wanted, instances, ({ name }) =>
-      judgeCrashes(service, name, crashes),
+    const [wholeKey, partKey] = [`service:${service}`, `replicas:${service}`];
+    const { whole, part } = judgeService(
+      wanted,
+      instances.map((each) => ({ ...each, crashes: judgeCrashes(service, each.name, crashes) })),
+      { whole: openKind(state, wholeKey), part: openKind(state, partKey) },
     );
     const inMaintenance = routed.some((each) => each.service === service && each.inMaintenance);
     return [
-      [`service:${service}`, inMaintenance ? 'unknown' : whole],
-      [`replicas:${service}`, inMaintenance ? 'unknown' : excused(part, hasLostHost)],
+      [wholeKey, inMaintenance ? 'unknown' : whole],
+      [partKey, inMaintenance ? 'unknown' : excused(part, hasLostHost)],
     ];
   });
 }
@@ -86,8 +89,7 @@ function nextCalm(
   { isQuiet, intervalMs }: Check,
 ): Memory['calmMs'] {
   const findings = new Map(availability);
-  const isDown = (key: string) =>
-    isFault(findings.get(key)) || state.incidents.some((each) => each.key === key);
+  const isDown = (key: string) => isFault(findings.get(key)) || openKind(state, key) !== undefined;
   return new Map(
     ofKind(state, 'service').map(({ service, dependsOn = [] }) => {
       const isCalm =
@@ -98,6 +100,10 @@ function nextCalm(
       return [service, isCalm ? (before.get(service) ?? -intervalMs) + intervalMs : -intervalMs];
     }),
   );
+}
+
+function openKind({ incidents }: State, key: string): string | undefined {
+  return incidents.find((each) => each.key === key)?.kind;
 }
 
 function lastBackups(state: State, seen: Observation): State['backups'] {

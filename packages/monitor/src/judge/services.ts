@@ -1,11 +1,12 @@
 import type { NodeService, PlainService } from '../protocol.ts';
-import { type Finding, isFault, MINUTE, OUTAGE_DELAY } from './finding.ts';
+import { type Finding, MINUTE, OUTAGE_DELAY, worstOf } from './finding.ts';
 import type { Instance } from './instances.ts';
 
 /** Clients are still served, and a scheduler may be replacing the node. */
 const DEGRADED_DELAY = 2 * MINUTE;
 
 type Service = NodeService | PlainService;
+type Both<Value> = Readonly<Record<'whole' | 'part', Value>>;
 
 export function wantedCount(wanted: Service): number {
   return (wanted.kind === 'container' ? wanted.containers : wanted.nodes).length;
@@ -15,25 +16,25 @@ export function wantedCount(wanted: Service): number {
  * A service whose instances all crash has one problem, whether it is found to be down or in a loop first. One that has
  * lost only some has another, so that a later outage is announced too.
  *
- * @param crashesOf judges the crashes of one instance
+ * @param open the kinds of its two problems. A crash loop stays with the one that has announced it.
  */
 export function judgeService(
   wanted: Service,
-  instances: readonly Instance[],
-  crashesOf: (instance: Instance) => Finding,
-): { readonly whole: Finding; readonly part: Finding } {
+  instances: readonly (Instance & { readonly crashes: Finding })[],
+  open: Both<string | undefined>,
+): Both<Finding> {
   const count = (...states: Instance['state'][]) =>
     instances.filter(({ state }) => states.includes(state)).length;
-  const loop = instances.map(crashesOf).find(isFault);
   const total = wantedCount(wanted);
-  const isComplete = count('up', 'drained', 'unknown') >= total;
-  if (!instances.some((each) => each.state === 'up' && crashesOf(each) === 'good')) {
-    const isDown = !isComplete && count('up', 'unknown') === 0;
-    return { whole: loop ?? (isDown ? outage(wanted, count('failing') > 0) : 'unknown'), part: 'unknown' };
+  const crashes = worstOf(instances.map((each) => each.crashes));
+  const isShort = count('up', 'drained', 'unknown') < total;
+  const isServed = instances.some((each) => each.state === 'up' && each.crashes === 'good');
+  if (!isServed || (open.whole && crashes !== 'good')) {
+    const whole = isShort && count('up', 'unknown') === 0 ? outage(wanted, count('failing') > 0) : 'unknown';
+    return { whole: open.part === 'crash-loop' ? whole : worstOf([crashes, whole]), part: 'unknown' };
   }
-  if (loop || !isComplete) return { whole: 'good', part: loop ?? shortage(wanted, count('up')) };
-  const isCertain = count('up', 'drained') >= total && instances.every((each) => crashesOf(each) === 'good');
-  return { whole: 'good', part: isCertain ? 'good' : 'unknown' };
+  const rest = count('up', 'drained') < total ? 'unknown' : 'good';
+  return { whole: 'good', part: worstOf([crashes, isShort ? shortage(wanted, count('up')) : rest]) };
 }
 
 function outage({ kind, service }: Service, isRunning: boolean): Finding {
