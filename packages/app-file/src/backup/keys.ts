@@ -22,7 +22,7 @@ const KINDS = new Map(
 
 /** https://restic.readthedocs.io/en/stable/030_preparing_a_new_repo.html */
 const REMOTE =
-  /^(s3:(https?:\/\/|\/\/|(?!https?:))[^\s/]+\/[^\s/].*|rest:https?:\/\/[^\s/]+\S*|sftp:(\/\/[^\s/]+\/|[^\s/:]+:).+|(b2|azure|swift):\S+)$/;
+  /^(s3:(https?:\/\/|(?!https?:))[^\s/]+\/[^\s/].*|rest:https?:\/\/[^\s/]+\S*|sftp:(\/\/[^\s/]+\/|[^\s/:]+:).+)$/;
 const LOOPBACK = /^(s3|rest|sftp):(https?:)?(\/\/)?([^/]*@)?(localhost|127(\.\d+){3}|\[::1\])([:/]|$)/i;
 
 /** An empty value turns backups off, so that it can depend on a variable. */

@@ -124,8 +124,8 @@ async function readRepository(keys: BackupKeys, project: Files): Promise<Reposit
       : await readFile(localPath(value, project.directory), 'utf8').catch(() => '');
     const reason = `must be ${what}, or the path of a readable file with that content`;
     if (!content.test(text)) project.reject([{ path: [EXTENSION, 'backup', key], reason }]);
-    // OpenSSH rejects a key with a BOM, with CRLF, or without a final line ending.
-    return `${text.trim().replaceAll('\r\n', '\n')}\n`;
+    // A checkout with other line endings must not change the node.
+    return text.trim().replaceAll('\r\n', '\n');
   };
   const { repository: location = '', password = '', environment } = keys;
   const optional = {

@@ -1,9 +1,10 @@
 /** Explains the choices of `init`, and warns about their consequences. */
+
 import { join, relative } from 'node:path';
 import { msg, NO_PORT, suggest, type Text } from '@rollcall/deploy';
 import { type Choices, type NodeChoice, UNKNOWN_PORT, whyNotBehind } from './choose-nodes.ts';
 import { closedRouteWarning, staysPublic } from './close-ports.ts';
-import { ONE_OFF } from './known.ts';
+import { DUMPED, ONE_OFF } from './known.ts';
 import { isApp, isProxy, whyInFront } from './service-kind.ts';
 import { calledPorts, mainMapping, restrictedAddress, tcpRoute } from './service-port.ts';
 import type { Service } from './services.ts';
@@ -94,4 +95,14 @@ export function leakWarnings(services: readonly Service[], directory: string): s
     );
     return `The build copies ${envFile} into the image, with any secrets in it. Add the line .env to ${ignoreFile}.`;
   });
+}
+
+export function backupHint(services: readonly Service[]): string[] {
+  const entries = services.flatMap(({ name, baseImage, isEnabled }) =>
+    DUMPED.flatMap(([image, kind]) => (isEnabled && image.test(baseImage) ? `${name}: ${kind}` : [])),
+  );
+  if (entries.length === 0) return [];
+  return [
+    `To back up your database, add x-rollcall.backup with a repository, a password and \`services: { ${entries.join(', ')} }\`.`,
+  ];
 }

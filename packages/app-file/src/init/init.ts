@@ -6,7 +6,7 @@ import { chooseNodes, type MainService, type NodeChoice } from './choose-nodes.t
 import { staysPublic } from './close-ports.ts';
 import { complete } from './complete.ts';
 import { Draft } from './draft.ts';
-import { explanations, leakWarnings, nodeWarnings } from './explain.ts';
+import { backupHint, explanations, leakWarnings, nodeWarnings } from './explain.ts';
 import type { PortMapping } from './port-mapping.ts';
 import { type Service, ServiceReader } from './services.ts';
 import { findSources, writeSource } from './sources.ts';
@@ -73,7 +73,10 @@ export async function initAppFile(directory: string, options: InitOptions): Prom
     path,
     isNew,
     edits: edited.map(({ source, draft }) => ({ path: source.path, changes: draft.changes })),
-    notes: explanations(choices, services),
+    notes: [
+      ...explanations(choices, services),
+      ...(hasServer && !top.get([EXTENSION, 'backup']) ? backupHint(services) : []),
+    ],
     warnings: [
       ...unused.map(
         (key) => `--${key} was not applied, because no service gets a route. Choose one with --service.`,

@@ -16,6 +16,12 @@ export const DATA_STORE = images(`
   valkey memcached rabbitmq elasticsearch opensearch mssql/server azure-sql-edge minio clickhouse(-server)? kafka redpanda
   zookeeper cassandra cockroach couchdb dynamodb-local etcd influxdb meilisearch nats neo4j qdrant solr typesense weaviate`);
 
+/** The databases for whose backups one word is enough. */
+export const DUMPED = [
+  [images('postgres postgis pgvector'), 'postgres'],
+  [images('mysql mariadb'), 'mysql'],
+] as const;
+
 /** These give access to data or to the host, often without a password, so they only get a route with --service. */
 export const ADMIN_TOOL = words(`
   adminer phpmyadmin pgadmin pgweb cloudbeaver mongo-express redis-commander redisinsight kibana logstash kafka-ui

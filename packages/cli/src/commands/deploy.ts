@@ -57,6 +57,9 @@ const options = {
   rebuild: flag({
     description: "Build the file's images without a cache, even if their inputs are unchanged",
   }),
+  'skip-backup': flag({
+    description: 'Neither take a backup during this deploy, nor wait for a running one',
+  }),
   'take-host': list(
     single({
       description: 'Move a host name to this app from another one on the server',

@@ -68,7 +68,7 @@ export async function tryNewBackup(backup: Backup, context: StepContext): Promis
     await takeBackup({ ...backup, imageId: await context.imageOf(backup) }, FOR_DEPLOY, context);
   } catch (error) {
     if (!(error instanceof BackupFailure)) throw error;
-    if (!isKnown || error.reason === 'DUMP_FAILED') throw error.withAdvice(SKIP_ADVICE);
+    if (!isKnown || ['DUMP_FAILED', 'BAD_CONFIG'].includes(error.reason)) throw error.withAdvice(SKIP_ADVICE);
     context.progress.warn(`${error.message}. The deploy continues.`);
   }
 }
