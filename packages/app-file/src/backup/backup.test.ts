@@ -11,12 +11,18 @@ import { backupServices } from './services.ts';
 
 const volume = (target: string, source = 'data') => ({ type: 'volume', source, target });
 const bind = (target: string, source: string) => ({ type: 'bind', source, target });
-const lines = (problems: readonly Problem[]) => problems.map(({ path, reason }) => `${path.slice(2).join('.')} ${reason}`);
+const lines = (problems: readonly Problem[]) =>
+  problems.map(({ path, reason }) => `${path.slice(2).join('.')} ${reason}`);
 
 function compile(keys: object, db: object = {}, others: object = {}) {
   const backup = { repository: '/backups', password: 'hush', services: { db: 'postgres' }, ...keys };
   const services = { db: { image: 'postgres', ...db }, ...others };
-  return compileApp({ name: 'shop', 'x-rollcall': { backup }, services, volumes: { data: { name: 'shop_data' } } });
+  return compileApp({
+    name: 'shop',
+    'x-rollcall': { backup },
+    services,
+    volumes: { data: { name: 'shop_data' } },
+  });
 }
 
 async function nodeOf({ partial: app, problems }: ReturnType<typeof compile>, directory = '/') {
@@ -25,7 +31,12 @@ async function nodeOf({ partial: app, problems }: ReturnType<typeof compile>, di
   };
   reject(problems);
   const specs = app.services.map(({ spec }) => ({ ...spec, image: 'postgres' }));
-  const [node] = await backupServices(app, { directory, reject }, specs, app.services.map(({ service }) => service));
+  const [node] = await backupServices(
+    app,
+    { directory, reject },
+    specs,
+    app.services.map(({ service }) => service),
+  );
   return { ...node?.spec, config: JSON.parse(String(node?.files.get(BACKUP_SECRET))) };
 }
 
@@ -39,7 +50,10 @@ it.each([
   [{ repository: 's3://bucket/shop' }, 'repository must be s3:'],
   [{ repository: 's3:https://example.com' }, 'repository must be s3:'],
   [{ repository: 'rest:http://team:hush@localhost:8000/' }, 'repository is a loopback address'],
-  [{ repository: 's3:example.com/a', environment: { AWS_ACCESS_KEY_ID: 1 } }, 'AWS_SECRET_ACCESS_KEY is missing'],
+  [
+    { repository: 's3:example.com/a', environment: { AWS_ACCESS_KEY_ID: 1 } },
+    'AWS_SECRET_ACCESS_KEY is missing',
+  ],
   [{ repository: 'sftp:me@example.com:a', ssh_key: 'key' }, 'known-hosts is missing'],
   [{ password: ' ' }, 'password is missing'],
   [{ keep: { daily: 0 } }, 'keep needs a count'],
@@ -54,7 +68,14 @@ it.each([
   expect(lines(compile(keys).problems)).toEqual([expect.stringContaining(expected)]);
 });
 
-it.each(['', ' /mnt/my backups/ ', 'S3:example.com/a/b', 's3:http://minio:9000/a', 'sftp://me@[2001:db8::1]:23//a', 'rest:https://example.com'])('accepts the repository "%s"', (repository) => {
+it.each([
+  '',
+  ' /mnt/my backups/ ',
+  'S3:example.com/a/b',
+  's3:http://minio:9000/a',
+  'sftp://me@[2001:db8::1]:23//a',
+  'rest:https://example.com',
+])('accepts the repository "%s"', (repository) => {
   const environment = { AWS_ACCESS_KEY_ID: 'a', AWS_SECRET_ACCESS_KEY: 'b' };
   expect(compile({ repository, environment, 'ssh-key': 'a', 'known-hosts': 'b' }).problems).toEqual([]);
 });
@@ -63,7 +84,9 @@ it('never quotes a repository, which may contain a password', () => {
   const scheme = fc.constantFrom('', '/', 's3:', 'sftp:', 'rest:http://');
   fc.assert(
     fc.property(scheme, fc.string(), fc.string(), (start, user, rest) => {
-      expect(lines(compile({ repository: `${start}${user}:hush@${rest}` }).problems).join()).not.toContain('hush');
+      expect(lines(compile({ repository: `${start}${user}:hush@${rest}` }).problems).join()).not.toContain(
+        'hush',
+      );
     }),
   );
 });
@@ -91,7 +114,10 @@ it.each([
   ['none', [volume('/data')], undefined],
 ])('checks that %s covers %j', (kind, volumes, expected) => {
   const { partial } = compile({ services: kind ? { db: kind } : {} }, { volumes });
-  const { problems, notes } = backupCoverage(partial, new Map([['db', { name: '', config: { Volumes: { '/data/db': {} } } }]]));
+  const { problems, notes } = backupCoverage(
+    partial,
+    new Map([['db', { name: '', config: { Volumes: { '/data/db': {} } } }]]),
+  );
   expect([...lines(problems), ...notes]).toEqual(expected ? [expect.stringContaining(expected)] : []);
 });
 

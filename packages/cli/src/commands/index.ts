@@ -1,5 +1,7 @@
 import { add } from './add.ts';
 import { apps } from './apps.ts';
+import { backup } from './backup.ts';
+import { backups } from './backups.ts';
 import { completion } from './completion.ts';
 import { dashboard } from './dashboard.ts';
 import { deploy } from './deploy.ts';
@@ -31,7 +33,7 @@ export const commandGroups: Readonly<Record<string, readonly Command[]>> = {
   'Everyday commands': [deploy, up, ps, logs, releases, rollback, scale, why, down],
   'Server commands': [apps, dashboard],
   'Container commands': [run, exec, restart, jobs],
-  'Backup commands': [restore],
+  'Backup commands': [backup, backups, restore],
   'Traffic commands': [drain, maintenance, add, remove],
   'Setup commands': [init, upgrade, wrap, images, render, completion],
 };

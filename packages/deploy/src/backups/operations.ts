@@ -1,4 +1,5 @@
 /** The operations that backups add to a plan. */
+
 import { isDeepStrictEqual } from 'node:util';
 import { CONFIG_FILE, type Snapshot } from '@rollcall/backup';
 import type { ExecConnection } from '@rollcall/docker';
@@ -8,6 +9,7 @@ import { isDump } from '../model/built-in.ts';
 import type { FoundContainer } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
 import { BACKUP_PROGRAM } from '../model/own-images.ts';
+import { reportBackups } from '../monitor/client.ts';
 import { containersOf, serviceContainers } from '../plan/workload.ts';
 import { runningImageId } from '../releases/running-image.ts';
 import { type Backup, runningWorkload } from './deployed.ts';
@@ -29,6 +31,7 @@ export async function takeBackup(
   const { snapshot, warnings } = await runBackupProgram(template, 'backup', options, context);
   progress.done(service, `backed up as ${snapshot.id.slice(0, 8)}`);
   for (const warning of warnings) progress.warn(`${service}: ${warning}`);
+  await reportBackups({ [template.spec.service]: Date.parse(snapshot.time) }, context);
   return snapshot;
 }
 
