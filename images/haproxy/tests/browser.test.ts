@@ -19,6 +19,7 @@ const LARGE_PORT = 3000;
 const LARGE_SERVER = `const http = require('node:http');
 http.createServer(({ url }, response) => {
   if (url === '/rollcall/state') return response.end(require('node:fs').readFileSync('/tmp/state.json'));
+  if (url === '/rollcall/monitor') return require('node:fs').readFile('/tmp/monitor.json', (_, text) => response.end(text ?? 'null'));
   http.get('http://ha:1936' + url, (file) => file.pipe(response.writeHead(file.statusCode, file.headers)));
 }).listen(${LARGE_PORT}, () => console.log('listening'));`;
 const REQUESTS = /aria-label="\d+ requests? in the last five minutes"/;
@@ -61,7 +62,7 @@ async function domOf(url: string, ...options: string[]): Promise<string> {
 }
 
 /** The text of each table row in a section of the dashboard, with its cells separated by `|`. */
-function rowsIn(dom: string, section: 'services' | 'certificates'): string[] {
+function rowsIn(dom: string, section: 'services' | 'backups' | 'certificates'): string[] {
   const html = dom.slice(dom.indexOf(`id="${section}"`)).split('</section>', 1)[0] ?? '';
   return [...html.matchAll(/<tr(?: class="service")?>(<td>.*?)<\/td><\/tr>/g)].map(([, cells = '']) =>
     cells.replaceAll('</td>', '|').replace(/<[^>]*>/g, ''),
@@ -78,14 +79,16 @@ it('shows services, nodes and certificates, and escapes text from members', asyn
     expect.stringMatching(/^web\|healthy\|1 of 1\|\S+ \+1 more\|/),
     expect.stringMatching(/^s1\|up\|[\d.]+:3000\|\d+$/),
   ]);
+  expect(dom).toContain('class="quiet">No monitor is running');
   expect(dom).toContain('reports that it is ready');
   expect(dom).toContain('-header=X-Text: &lt;img src=x onerror');
 });
 
 describe('the dashboard of a large cluster', () => {
   const url = `http://large:${LARGE_PORT}/rollcall`;
+  let large: TestContainer;
   beforeAll(async () => {
-    const large = await cluster.stage.run({
+    large = await cluster.stage.run({
       image: 'rollcall/haproxy',
       network: cluster.network,
       aliases: ['large'],
@@ -123,6 +126,21 @@ describe('the dashboard of a large cluster', () => {
     );
     expect(rowsIn(pasted, 'services')).toEqual([expect.stringMatching(/^shop\|.*\|shop-12\.example\.com\|/)]);
     expect(rowsIn(pasted, 'certificates')).toEqual(['shop-12.example.com|Example CA|60 days']);
+  });
+
+  it("shows the monitor's problems as text, the ages of backups, and a dead monitor", async () => {
+    const domWith = async (status: object) => {
+      await large.exec(['sh', '-c', 'printf %s "$0" > /tmp/monitor.json', JSON.stringify(status)]);
+      return await domOf(url);
+    };
+    const backups = [
+      { service: 'backup-db', succeededAt: Date.now() - 5.5 * 3_600_000 },
+      { service: 'backup-web' },
+    ];
+    const dom = await domWith({ problems: [{ kind: 'down', text: HTML }], backups });
+    expect(dom).toContain('<li>&lt;img src=x');
+    expect(rowsIn(dom, 'backups')).toEqual(['backup-db|5 hours ago', 'backup-web|none yet']);
+    expect(await domWith({ error: 'no response' })).toContain('<li>The monitor is not responding');
   });
 });
 

@@ -91,8 +91,8 @@ export async function desiredApp(
   const coverage = backupCoverage(app, images);
   project.reject(coverage.problems);
   for (const note of coverage.notes) host.progress.warn(note);
-  if (app.cluster.notify && !app.cluster.notify.url)
-    host.progress.warn(`notifications are off, because ${EXTENSION}.notify has no url.`);
+  if (app.cluster.notify?.url === '')
+    host.progress.warn(`notifications are off, because ${EXTENSION}.notify.url is empty.`);
   const builtIn = await builtInWorkloads(loaded, [...specs.values()], cluster);
   const listed = [...targets, ...builtIn.workloads];
   const unlisted = serviceKeys(containers).filter((key) => !listed.some((each) => isSameService(each, key)));

@@ -83,7 +83,8 @@ const own = (name: string): ImageConfig => ({
 
 /** The CLI would build or ship these. */
 export function addOwnImages({ images, now }: MemoryHost): void {
-  for (const name of ['rollcall/runtime', 'rollcall/haproxy']) images.add(name, own(name), now);
+  for (const name of ['rollcall/runtime', 'rollcall/haproxy', 'rollcall/monitor'])
+    images.add(name, own(name), now);
 }
 
 /** Builds and pulls what the deploy of a version needs. */

@@ -106,6 +106,10 @@ function containerEffects(host: MemoryHost): Effects<Engine> {
     removeVolume: (name) => host.removeVolume(name),
     putFile: (id, { path, content }) =>
       host.update(id, { files: { ...host.get(id).files, [path]: String(content) } }),
+    readBytes(id, path) {
+      const text = host.find(id)?.files[path];
+      return text === undefined ? undefined : Buffer.from(text);
+    },
     readFile: (id, path) =>
       path === `${GATEWAY_DIRECTORY}/table` ? storedTable(host, host.find(id)) : host.find(id)?.files[path],
     fileSize: (id, path) => host.find(id)?.files[path]?.length,
