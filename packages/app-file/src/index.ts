@@ -1,3 +1,4 @@
+export { backedUpServices, dataGuard } from './backup/data-guard.ts';
 export { repositoryAccess } from './backup/services.ts';
 export { withUsableBind } from './balancers.ts';
 export { Checkout } from './checkout.ts';

@@ -40,7 +40,7 @@ interface ReadApp {
 export async function readApp(
   project: Project,
   name: string | undefined,
-  progress: Progress,
+  progress: Pick<Progress, 'warn'>,
   adapt = (document: unknown) => document,
 ): Promise<ReadApp> {
   const { document: resolved, warnings } = await readDocument(project, name);

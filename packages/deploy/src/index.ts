@@ -358,6 +358,8 @@ export { logExcerpt } from './readiness/log-excerpt.ts';
 export { notReady } from './readiness/not-ready.ts';
 export { servingNodes } from './readiness/serving.ts';
 export { untilReady } from './readiness/wait.ts';
+export { type BackedUp, findPresence } from './recovery/presence.ts';
+export { type DataRequest, decideData, withData } from './recovery/recovery.ts';
 export type { AppRecord, Repository } from './releases/app-record.ts';
 export type { BuildRecord } from './releases/build-record.ts';
 export { withEqualImage } from './releases/equal-images.ts';

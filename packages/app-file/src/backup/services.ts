@@ -69,11 +69,15 @@ export async function backupServices(
     return [builtIn({ service, kind: entry.kind }, source, target)];
   });
   if (!https) return services;
-  const volumes = { [CERTIFICATE_STORE]: `${certificatesVolume(app.name)}:${CERTIFICATE_STORE}` };
+  const volumes = certificateVolumes(app.name);
   return [
     ...services,
     builtIn({ service: CERTIFICATES, kind: 'certificates' }, { kind: 'volumes' }, { ...base, volumes }),
   ];
+}
+
+export function certificateVolumes(app: string): Record<string, string> {
+  return { [CERTIFICATE_STORE]: `${certificatesVolume(app)}:${CERTIFICATE_STORE}` };
 }
 
 /** What `listSnapshots` needs for an app that is not deployed; undefined if its backups are off. */

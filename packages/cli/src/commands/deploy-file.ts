@@ -4,6 +4,7 @@ import { relative } from 'node:path';
 import {
   allProblems,
   Checkout,
+  dataGuard,
   deployRisks,
   desiredApp,
   findData,
@@ -24,13 +25,16 @@ import {
 import {
   clientAddressWarnings,
   containersOf,
+  type DataRequest,
   type Driver,
   type Engine,
   History,
   readPreviews,
   recordPreview,
   requireKind,
+  riskyChanges,
   serviceContainers,
+  withData,
 } from '@rollcall/deploy';
 import { upgradeWarnings, warnIfUpgradeDue } from '@rollcall/drivers';
 import { appResultText } from '../output/result-text.ts';
@@ -42,8 +46,10 @@ import { expirePreviews } from './remove-previews.ts';
 
 export interface FileDeployOptions extends ChangeOptions {
   readonly cluster: string | undefined;
-  readonly rebuild: boolean;
-  readonly 'take-host': readonly string[] | undefined;
+  readonly rebuild?: boolean;
+  readonly 'take-host'?: readonly string[] | undefined;
+  readonly 'start-empty'?: readonly string[] | undefined;
+  readonly recovery?: DataRequest['recovery'];
 }
 
 export async function deployFile(
@@ -83,6 +89,9 @@ export async function deployFile(
   const data = preview
     ? { missing: missingPreviewData(placed.data, before.cluster), risks: [] }
     : await findData(placed, project.directory, before.cluster);
+  const { recovery, 'start-empty': startEmpty = [] } = options;
+  const decide = dataGuard({ app: placed.app, project, driver }, { recovery, startEmpty }, host);
+  const early = await decide(before);
   let hasBuilt = false;
   // A long build must not delay someone else's rollback.
   const beforeBuild = async () => {
@@ -99,7 +108,7 @@ export async function deployFile(
       engine,
       containers,
       recorded: before.history.builds,
-      rebuilds: options.rebuild,
+      rebuilds: options.rebuild === true,
       isPreview: preview !== undefined,
     },
     // Even a dry run builds, and therefore needs the base images.
@@ -108,6 +117,8 @@ export async function deployFile(
 
   const state = hasBuilt ? await lockAndRead() : before;
   const { cluster: found, history } = state;
+  const decision = hasBuilt ? await decide(state) : early;
+  for (const warning of decision.warnings) progress.warn(`${warning}.`);
   const bound = await withUsableBind(placed.app, found, options['dry-run'], host);
   const loaded = {
     app: bound,
@@ -120,11 +131,15 @@ export async function deployFile(
     builds: prepared.builds,
   };
   const intend = async (images: PreparedImages['byService']): Promise<Intent> => {
-    const desired = await desiredApp(loaded, images, state, options, host);
+    const desired = withData(await desiredApp(loaded, images, state, options, host), decision, history);
     return {
       desired: { ...desired, takesHosts: options['take-host'] },
       others: desired.others,
-      risks: async (plan) => [...(await deployRisks(loaded, plan, images, state, options)), ...data.risks],
+      risks: async (plan) => [
+        ...(await deployRisks(loaded, plan, images, state, options)),
+        ...data.risks,
+        ...riskyChanges(decision.risks),
+      ],
     };
   };
   const { transfers } = prepared;
@@ -141,6 +156,7 @@ export async function deployFile(
     source: project.files.map(({ path }) => relative(directory, path)).join(', '),
     isProtected: history.app.isProtected || bound.cluster.protect === true,
     images: { transfers, deliver },
+    announcement: recovery && ({ kind: 'restore', action: 'recovery from backups' } as const),
   };
   const outcome = await change(request, options, host);
   const headline = `${app.name} runs release ${history.current?.number}`;

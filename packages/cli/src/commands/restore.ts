@@ -15,9 +15,17 @@ import {
 import { change } from './change.ts';
 import { guardAt } from './confirm.ts';
 import { openClusterAt, resumeRestore } from './open-cluster.ts';
-import { clusterOptions, dryRun, rolloutOptions, serviceName, yes } from './options/common-options.ts';
+import {
+  clusterOptions,
+  dryRun,
+  rolloutOptions,
+  serviceName,
+  startEmpty,
+  yes,
+} from './options/common-options.ts';
 import { flag, list, single } from './options/options.ts';
 import { defineCommand } from './parser/command.ts';
+import { recoverIfLost } from './recover.ts';
 
 const CONFLICTS = [
   ['undo', 'check'],
@@ -34,6 +42,8 @@ export const restore = defineCommand({
     'The snapshots are first restored into scratch volumes, while the app keeps running. The services that use the ' +
       'data then stop until it is replaced, and their migrations run again.',
     'The replaced data is kept in a volume. If anything fails, all services keep their old data.',
+    'If the server lacks the app, or the file gives a service a new volume, the command deploys the Compose file, and ' +
+      'restores the missing data and certificates before anything starts.',
   ],
   options: {
     services: list(
@@ -53,12 +63,14 @@ export const restore = defineCommand({
     undo: flag({ description: 'Return to the data that the last restore replaced' }),
     resume: flag({ description: 'Only complete or cancel an interrupted restore' }),
     'skip-migrations': flag({ description: 'Do not run before-deploy and jobs on the restored data' }),
+    'start-empty': startEmpty,
     'dry-run': dryRun,
     'ready-limit': rolloutOptions['ready-limit'],
     yes,
     ...clusterOptions,
   },
   examples: [
+    ['Replace a lost server, after setting `host` to the new one', 'rollcall restore'],
     ['Test that the newest backups can be restored', 'rollcall restore --check'],
     ['Restore db from one snapshot', 'rollcall restore db --snapshot 4f2a9c1e'],
     ['Return to the data from before that', 'rollcall restore --undo'],
@@ -78,6 +90,7 @@ export const restore = defineCommand({
         host.stdout.write(`${cluster.name} has no unfinished restore\n`);
       return;
     }
+    if (!check && !undo && (await recoverIfLost(values, cluster, host))) return;
     await requireCluster(cluster);
     const context = createContext(driver, cluster, host);
     const history = await History.read(cluster);

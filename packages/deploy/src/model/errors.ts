@@ -34,6 +34,7 @@ const EXIT_CODES = {
   RESTORE_FAILED: EXIT.failed,
   RELEASE_UNKNOWN: EXIT.failed,
   DATA_ELSEWHERE: EXIT.failed,
+  DATA_MISSING: EXIT.failed,
   VOLUME_ABSENT: EXIT.failed,
   VOLUME_IN_USE: EXIT.failed,
   NODE_UNKNOWN: EXIT.failed,

@@ -31,12 +31,12 @@ export interface DesiredRestore {
   readonly summaries?: Map<string, string>;
 }
 
-export function snapshotChange(action: string, { snapshot: { service, id, time } }: RestoreTarget): Change {
-  return otherChange(
-    action,
-    service,
-    `snapshot ${id.slice(0, 8)} of ${time.slice(0, 19).replace('T', ' ')} UTC`,
-  );
+export function snapshotText({ id, time }: RestoreTarget['snapshot']): string {
+  return `snapshot ${id.slice(0, 8)} of ${time.slice(0, 19).replace('T', ' ')} UTC`;
+}
+
+export function snapshotChange(action: string, { snapshot }: RestoreTarget): Change {
+  return otherChange(action, snapshot.service, snapshotText(snapshot));
 }
 
 export function restoreRisks({ record, targets }: DesiredRestore): Risk[] {

@@ -141,6 +141,13 @@ export const yes = flag({
   description: 'Confirm destructive or surprising steps without a prompt',
 });
 
+export const startEmpty = list(
+  serviceName({
+    description: 'Let a service with backups start without data, if the server has none',
+    placeholder: 'SERVICE',
+  }),
+);
+
 export const json = flag({ description: 'Print JSON' });
 
 export function batchSize<Fallback = undefined>(settings: Omit<ValueHelp<Fallback>, 'description'>) {

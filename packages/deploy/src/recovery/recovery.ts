@@ -1,0 +1,124 @@
+/** Keeps a deploy from starting a service without its data, and turns a deploy into a recovery. */
+import type { Result } from '@rollcall/backup';
+import { backupsAmong, requireBackedUp } from '../backups/deployed.ts';
+import { BackupFailure, runBackupProgram } from '../backups/program.ts';
+import { all } from '../model/async.ts';
+import { CliError } from '../model/errors.ts';
+import { msg, suggest } from '../model/message.ts';
+import { otherChange } from '../plan/changes.ts';
+import type { DesiredApp } from '../plan/desired.ts';
+import { call, type Step } from '../plan/steps.ts';
+import type { Workload } from '../plan/workload.ts';
+import type { History } from '../releases/history.ts';
+import type { Deployed } from '../releases/transaction.ts';
+import { fillVolumes } from '../restore/fill.ts';
+import { type Decision, decideDeploy, decideRecovery, type RecoveryRequest } from './decide.ts';
+import { type BackedUp, contentOf, findPresence } from './presence.ts';
+
+export interface DataRequest {
+  readonly entries: readonly BackedUp[];
+  readonly startEmpty: readonly string[];
+  /** Undefined for a plain deploy. */
+  readonly recovery: RecoveryRequest | undefined;
+  /** A plain deploy only calls it if data is missing, so that an outage of the repository cannot block others. */
+  list(): Promise<Result<'list'>>;
+}
+
+/** It changes nothing. @throws CliError `BACKUP_FAILED`, `DATA_MISSING`, or as `decideRecovery` */
+export async function decideData(
+  { entries, startEmpty, recovery, list }: DataRequest,
+  state: Deployed,
+): Promise<Decision> {
+  const { cluster, history } = state;
+  const { recovering } = history.app;
+  requireBackedUp(
+    startEmpty,
+    entries.map(({ service }) => service),
+  );
+  const data = await all(entries, (each) => findPresence(each, recovering ?? [], cluster));
+  const refilled = data.filter(({ service }) => recovery && !startEmpty.includes(service));
+  await rejectHalfRestored(
+    refilled.flatMap(({ sources }) => sources),
+    state,
+  );
+  const hasRelease = history.current !== undefined;
+  const situation = {
+    app: cluster.name,
+    data,
+    startEmpty,
+    hasRelease,
+    isResumed: !hasRelease && recovering !== undefined,
+  };
+  if (recovery) return decideRecovery(recovery, { ...situation, ...(await list()) });
+
+  const missing = data.filter((each) => each.state !== 'present').map(({ service }) => service);
+  try {
+    return decideDeploy({
+      ...situation,
+      ...(missing.length > 0 ? await list() : { exists: true, snapshots: [] }),
+    });
+  } catch (error) {
+    if (!(error instanceof BackupFailure)) throw error;
+    throw error.withAdvice(
+      `Nothing was changed. The server has no data of ${missing.join(' or ')}, so the deploy must first look for backups.`,
+    );
+  }
+}
+
+/** This also applies while backups are off, and to services that the user wants to start empty. */
+async function rejectHalfRestored(
+  refilled: readonly string[],
+  { cluster, history }: Deployed,
+): Promise<void> {
+  for (const source of history.app.recovering ?? []) {
+    if (refilled.includes(source) || (await contentOf(source, cluster.engine)) !== 'present') continue;
+    throw new CliError('DATA_MISSING', `an unfinished recovery may have left incomplete data in ${source}`, {
+      advice: msg`Run ${suggest('restore')} again. To give up the recovery, delete ${source} on the server.`,
+    });
+  }
+}
+
+/** Adds the steps that carry out a decision. They precede all of the app's containers. */
+export function withData<App extends DesiredApp>(
+  desired: App,
+  { fills, restarts }: Decision,
+  history: History,
+): App {
+  const { workloads = [], record } = desired;
+  const backupsOf = (service: string) =>
+    backupsAmong(workloads).filter(({ spec }) => spec.backup.service === service);
+  const restarting = restarts.map(
+    (service): Step => ({
+      changes: [otherChange('start', service, 'empty', 'its earlier backups are kept')],
+      operations: backupsOf(service).map((backup) => adopt(backup, [])),
+    }),
+  );
+  if (fills.length === 0 || !record) return { ...desired, provision: restarting };
+
+  const targets = fills.flatMap(({ snapshot }) =>
+    backupsOf(snapshot.service).map((backup) => {
+      const isOwner = ({ service }: Workload) =>
+        service === snapshot.service && backup.spec.backup.kind !== 'certificates';
+      return { snapshot, backup, workload: workloads.find(isOwner) };
+    }),
+  );
+  const mark = (recovering: string[]) => history.setApp({ ...history.app, recovering });
+  // Data that was there before is covered by the journal of the swap, and must not look disposable.
+  const vacant = fills.flatMap(({ sources, occupied }) => sources.filter((each) => !occupied.includes(each)));
+  const finishing = [
+    ...targets.map(({ backup, snapshot }) => adopt(backup, [snapshot.id])),
+    call('mark as filled', () => mark([])),
+  ];
+  return {
+    ...desired,
+    record: { ...record, begin: (changes) => record.begin(changes).then(() => mark(vacant)) },
+    provision: [...restarting, ...fillVolumes(targets), { operations: finishing }],
+  };
+}
+
+/** Allows this server's backups to follow those in the repository. */
+function adopt(backup: Workload, args: readonly string[]) {
+  return call('adopt backups', async (context) =>
+    runBackupProgram({ spec: backup.spec, imageId: await context.imageOf(backup) }, 'adopt', args, context),
+  );
+}
