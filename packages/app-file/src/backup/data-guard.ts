@@ -33,7 +33,7 @@ export function dataGuard(
   { app, project, driver }: { readonly app: App; readonly project: Project; readonly driver: Driver },
   request: Pick<DataRequest, 'startEmpty' | 'recovery'>,
   host: Session & ImageHost,
-) {
+): (state: Deployed) => ReturnType<typeof decideData> {
   const read = async ({ cluster }: Deployed) => {
     const access = await repositoryAccess(app, project);
     if (!access) {
@@ -53,6 +53,6 @@ export function dataGuard(
     });
   };
   let listing: ReturnType<typeof read> | undefined;
-  return (state: Deployed) =>
+  return (state) =>
     decideData({ ...request, entries: backedUpServices(app), list: () => (listing ??= read(state)) }, state);
 }
