@@ -33,6 +33,7 @@ import {
   renewAnonVolumes,
   rolloutOptions,
   serviceName,
+  startEmpty,
   yes,
 } from './options/common-options.ts';
 import { flag, group, list, single, type ValuesOf } from './options/options.ts';
@@ -68,6 +69,7 @@ const options = {
       read: (text) => /^(?:\/|[^/:@]+)$/.exec(parseRoute(text) ?? '')?.[0],
     }),
   ),
+  'start-empty': startEmpty,
   'dry-run': dryRun,
   yes,
   compose: flag({ description: 'Deploy to a project that `docker compose up` has started' }),
@@ -210,6 +212,8 @@ function rejectConflictingOptions(values: ValuesOf<typeof options>): void {
       'USAGE',
       '--take-host cannot be used with an IMAGE or --compose, which keep the routes',
     );
+  if (values['start-empty'] && (compose || values.image !== undefined))
+    throw new CliError('USAGE', '--start-empty cannot be used with an IMAGE or --compose');
   if (compose && values.preview !== undefined)
     throw new CliError('USAGE', '--preview cannot be used with --compose; it needs a file with x-rollcall');
   if (compose && service !== undefined) {
