@@ -7,6 +7,16 @@ x-rollcall:
   bind: ${SERVER:+all}
   protect: true
   https: ${HTTPS:-false}
+  # Backups and notifications are off while their variables are empty.
+  backup:
+    repository: ${BACKUP_REPOSITORY:-}
+    password: ${BACKUP_PASSWORD:-}
+    environment:
+      AWS_ACCESS_KEY_ID: ${BACKUP_KEY_ID:-}
+      AWS_SECRET_ACCESS_KEY: ${BACKUP_SECRET_KEY:-}
+    services: { db: postgres }
+  notify:
+    url: ${WEBHOOK:-}
 
 x-app: &app
   build: .
