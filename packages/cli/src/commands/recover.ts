@@ -42,8 +42,7 @@ export async function recoverIfLost(
       'USAGE',
       '--skip-migrations cannot be used, because this restore also deploys the app',
     );
-  // A new server's first backups lock out the old server, should it return.
-  await deployFile(project, { ...values, recovery: { services, ids }, 'skip-backup': !isLost }, host);
+  await deployFile(project, { ...values, recovery: { services, ids } }, host);
   return true;
 }
 

@@ -14,7 +14,7 @@ import { BACKUP_SECRET } from './spec.ts';
 /** An ordinary deploy does not contact the repository, so an outage cannot block it. */
 export function planRepositoryCheck(planning: Planning): Step[] {
   const backup = backupsAmong(planning.desired.workloads).find((each) => hasNewConfig(each, planning));
-  if (!backup) return [];
+  if (!backup || planning.desired.isRecovery) return [];
   const operations = [call('verify repository', (context) => verifyRepository(backup, context))];
   return [{ changes: [otherChange('check', 'the backup repository')], operations }];
 }

@@ -1,8 +1,8 @@
 import type { Cluster } from '../cluster/cluster.ts';
 import type { SecretTexts } from '../cluster/secrets.ts';
-import type { DeployContext } from '../context.ts';
 import type { EngineNetwork } from '../engine/engine.ts';
 import type { VolumeDefinition } from '../engine/volume-store.ts';
+import type { StepContext } from '../execute/step-context.ts';
 import type { VolumeReport } from '../execute/teardown.ts';
 import type { DesiredContainer, FoundContainer } from '../model/container.ts';
 import type { Copy, DataPath } from '../model/copies.ts';
@@ -48,6 +48,8 @@ export interface DesiredApp {
   readonly copies?: readonly Copy[];
   /** The paths that the workloads mount, and that the engine's host lacks. */
   readonly dataPaths?: readonly DataPath[];
+  /** A recovery has read the repository, and must also work if that is full or read-only. */
+  readonly isRecovery?: boolean;
   /** Fills volumes. These steps run once the volumes and networks exist, and before any container starts. */
   readonly provision?: readonly Step[];
   /** The services have name holders. `checkedPlan` sets this if the balancers support them. */
@@ -84,7 +86,7 @@ export interface Teardown {
 export interface ReleaseRecord {
   /** Runs before the first change, or before `commit` if there is none. */
   begin(changes: readonly Change[]): Promise<void>;
-  commit(context: DeployContext): Promise<void>;
+  commit(context: StepContext): Promise<void>;
   /** Runs after a failed step has rolled itself back, to revert the steps before it. @returns the error to report */
   recover?(failure: Failure): Promise<CliError>;
 }

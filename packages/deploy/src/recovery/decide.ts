@@ -30,7 +30,8 @@ interface Fill extends Presence {
 }
 
 export interface Decision {
-  readonly fills: readonly Fill[];
+  /** Undefined for a plain deploy. */
+  readonly fills?: readonly Fill[];
   /** These services begin a new history, next to the snapshots that they have. */
   readonly restarts: readonly string[];
   readonly risks: readonly string[];
@@ -80,7 +81,7 @@ export function decideDeploy(situation: Situation): Decision {
       (other) => `${service} starts empty, but the backups have ${other}, which may be its former name`,
     ),
   );
-  return { fills: [], restarts: namesOf(saved), risks, warnings: [] };
+  return { restarts: namesOf(saved), risks, warnings: [] };
 }
 
 /** @throws CliError `BACKUP_ABSENT`, `SERVICE_UNKNOWN`, `USAGE`, `VOLUME_IN_USE` */

@@ -71,7 +71,7 @@ async function deploy(given: Case) {
     isWritable: true,
   }));
   const all = deployed ? [plainContainer('db1', { mounts, state })] : [];
-  const { fills, ...decision } = await decideData(
+  const { fills = [], ...decision } = await decideData(
     {
       entries: [db()],
       startEmpty: [],

@@ -1,7 +1,9 @@
 /** Keeps a deploy from starting a service without its data, and turns a deploy into a recovery. */
 import type { Result } from '@rollcall/backup';
 import { backupsAmong, requireBackedUp } from '../backups/deployed.ts';
+import { takeBackup } from '../backups/operations.ts';
 import { BackupFailure, runBackupProgram } from '../backups/program.ts';
+import type { StepContext } from '../execute/step-context.ts';
 import { all } from '../model/async.ts';
 import { CliError } from '../model/errors.ts';
 import { msg, suggest } from '../model/message.ts';
@@ -93,7 +95,13 @@ export function withData<App extends DesiredApp>(
       operations: backupsOf(service).map((backup) => adopt(backup, [])),
     }),
   );
-  if (fills.length === 0 || !record) return { ...desired, provision: restarting };
+  const mark = (recovering: string[] | undefined) => history.setApp({ ...history.app, recovering });
+  if (!fills || !record) {
+    const givingUp = history.app.recovering?.length
+      ? [{ operations: [call('give up recovery', () => mark(undefined))] }]
+      : [];
+    return { ...desired, provision: [...givingUp, ...restarting] };
+  }
 
   const targets = fills.flatMap(({ snapshot }) =>
     backupsOf(snapshot.service).map((backup) => {
@@ -102,7 +110,6 @@ export function withData<App extends DesiredApp>(
       return { snapshot, backup, workload: workloads.find(isOwner) };
     }),
   );
-  const mark = (recovering: string[]) => history.setApp({ ...history.app, recovering });
   // Data that was there before is covered by the journal of the swap, and must not look disposable.
   const vacant = fills.flatMap(({ sources, occupied }) => sources.filter((each) => !occupied.includes(each)));
   const finishing = [
@@ -111,9 +118,32 @@ export function withData<App extends DesiredApp>(
   ];
   return {
     ...desired,
-    record: { ...record, begin: (changes) => record.begin(changes).then(() => mark(vacant)) },
+    isRecovery: true,
+    skipsBackups: true,
+    record: {
+      ...record,
+      begin: (changes) => record.begin(changes).then(() => mark(vacant)),
+      commit: (context) => record.commit(context).then(() => takeFirstBackups(workloads, context)),
+    },
     provision: [...restarting, ...fillVolumes(targets), { operations: finishing }],
   };
+}
+
+/** These lock out the old server, should it return. The app is up, so a failure is only a warning. */
+async function takeFirstBackups(workloads: readonly Workload[], before: StepContext): Promise<void> {
+  const context = { ...before, ...(await before.read()) };
+  for (const backup of backupsAmong(workloads)) {
+    try {
+      await takeBackup(
+        { ...backup, imageId: await context.imageOf(backup) },
+        ['--reason', 'deploy'],
+        context,
+      );
+    } catch (error) {
+      if (!(error instanceof BackupFailure)) throw error;
+      context.progress.warn(msg`${error.message}. Try it again with ${suggest('backup')}.`);
+    }
+  }
 }
 
 /** Allows this server's backups to follow those in the repository. */

@@ -82,7 +82,14 @@ export function swarmScheduler(desired: DesiredApp, observed: SwarmObservation, 
         );
         return [{ changes: [change], operations: [update] }];
       };
-      return [...replace(balancer), ...naming, ...replace(withoutAliases(desired, cluster.containers))];
+      const isBackedUp = desired.workloads?.some(({ spec }) => spec.backup?.kind === 'certificates');
+      const storing = isBackedUp ? steps('store HTTPS secret', storeHttpsSecret) : [];
+      return [
+        ...replace(balancer),
+        ...storing,
+        ...naming,
+        ...replace(withoutAliases(desired, cluster.containers)),
+      ];
     },
     nameHolders: swarmNameHolders(state),
     holdNames: (names) => act('hold names', (context) => holdNames(names, context)),
@@ -116,13 +123,7 @@ export function swarmScheduler(desired: DesiredApp, observed: SwarmObservation, 
             details: ['evenly over the hosts'],
           }),
         );
-      return [
-        ...announced(moves, steps('spread nodes', spreadNodes)),
-        ...(desired.balancers?.[0]?.spec.published?.https
-          ? steps('store HTTPS secret', storeHttpsSecret)
-          : []),
-        ...steps('prune', pruneSwarm),
-      ];
+      return [...announced(moves, steps('spread nodes', spreadNodes)), ...steps('prune', pruneSwarm)];
     },
     teardown: (keepsCertificates) => ({
       first: steps('remove services', (context) => removeFromSwarm(keepsCertificates, context)),
