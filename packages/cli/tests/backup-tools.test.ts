@@ -44,14 +44,18 @@ it.each([
     image: await nodeImage(await connect(), spec, { progress: recordedProgress() }),
     network,
     tmpfs: { '/rollcall/state': 'mode=1777' },
-    files: { '/run/secrets/rollcall-backup': JSON.stringify({ app, service: 'db', repository, keep: {}, source }) },
+    files: {
+      '/run/secrets/rollcall-backup': JSON.stringify({ app, service: 'db', repository, keep: {}, source }),
+    },
   };
   const verify = await stage.run({ ...options, cmd: [BACKUP_PROGRAM, 'verify'] });
   expect(await verify.waitForExit(), await verify.logs()).toBe(0);
 
   const env = { ROLLCALL_SCHEDULE: '* * * * * *' };
   const node = await stage.run({ ...options, env, healthCheck: { everySeconds: 1 } });
-  await until('a backup', () => node.logs(), { accept: (text) => /Saved snapshot \w+ of db \(3 bytes/.test(text) });
+  await until('a backup', () => node.logs(), {
+    accept: (text) => /Saved snapshot \w+ of db \(3 bytes/.test(text),
+  });
   await until('the node to be healthy', async () => (await node.health()) === 'healthy');
   expect(await node.stop()).toBe(0);
 });

@@ -14,6 +14,8 @@ import {
 const COMMAND = 'opt/rollcall/app/command';
 const ENTRYPOINT = 'opt/rollcall/app/entrypoint';
 const STOP_SIGNAL = 'opt/rollcall/scandir/app/down-signal';
+/** The directories that rollcall/base needs to write to. In a database's image, only root can. */
+const BASE_WRITES = 'opt/rollcall/writes/base';
 
 /** Stands for the original image in a recipe. The build replaces it with a temporary tag. */
 export const ORIGINAL_TAG = 'rollcall-finished';
@@ -38,6 +40,7 @@ export function createRecipe(image: LocalImage, runtime: string, port: AppPort |
     [`app/${ENTRYPOINT}`, nulTerminated(entrypointOf(config))],
     ...(config.StopSignal ? [[`app/${STOP_SIGNAL}`, `${signalForS6(config.StopSignal)}\n`] as const] : []),
     ...(health ? [[`app/${HEALTH_FILE}`, health] as const] : []),
+    ...(isBackup ? [[`app/${BASE_WRITES}`, ''] as const] : []),
   ]);
   const dockerfile = [
     `FROM ${runtime} AS runtime`,
