@@ -9,8 +9,11 @@ import {
   type FoundContainer,
   isLive,
   isReleaseName,
+  newestNode,
   ownName,
+  parseWrapLabel,
   regularBalancers,
+  type Spec,
   type Strategy,
   serviceNames,
   TITLE,
@@ -40,7 +43,8 @@ export async function upgradedCluster(
   for (const image of await usedOwnImages(containers, engine)) await obtainImage(engine, image, host);
   const services = serviceNames(containers).map(async (service): Promise<Workload[]> => {
     const { prefix: _unchanged, ...desired } = desiredNodes(service, {}, containers);
-    const imageId = await nodeImage(engine, desired.spec, host).catch((error: unknown) => {
+    const image = await originalImage(desired.spec, containers, engine);
+    const imageId = await nodeImage(engine, { ...desired.spec, image }, host).catch((error: unknown) => {
       if (!(error instanceof CliError && error.code === 'IMAGE_ABSENT')) throw error;
       host.progress.warn(
         `${service} is skipped, because ${error.message}. Deploy it again${isReleaseName(desired.spec.image) ? ' with --rebuild' : ''}, and then upgrade.`,
@@ -65,6 +69,18 @@ export async function upgradedCluster(
     workloads: (await Promise.all(services)).flat(),
     sidecars: await unchanged(sidecars, engine, host),
   };
+}
+
+/** A dump needs the client of the running database, even if the image's name has since moved or been pruned. */
+async function originalImage(
+  { image, service = '', hasBackupTools }: Spec,
+  containers: readonly FoundContainer[],
+  engine: Engine,
+): Promise<string> {
+  const node = hasBackupTools && newestNode(containers, service);
+  const label = node && parseWrapLabel((await engine.finishedImage(node.imageId))?.config.Labels);
+  if (!label || (await engine.imageContent(image))?.digest === label.content) return image;
+  return (await engine.imageId(label.finishedId)) ?? image;
 }
 
 /** Returns the Rollcall images that the cluster uses directly, as a base image, or as the source of the runtime. */
