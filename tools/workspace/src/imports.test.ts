@@ -63,6 +63,8 @@ test('packages import only packages of lower layers', async () => {
     ['haproxy-handler', 'webapp-handler'],
     ['webapp-handler', 'haproxy-handler'],
     ['webapp-handler', 'cli'],
+    ['backup', 'deploy'],
+    ['monitor', 'haproxy-handler'],
   ];
   const right: [string, string][] = [
     ['handler', 'supervision'],
