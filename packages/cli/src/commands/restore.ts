@@ -105,7 +105,9 @@ export const restore = defineCommand({
     const desired = restoringApp({ ...restoring, summaries });
     const guard = check ? {} : guardAt(location, history, async () => restoreRisks(restoring));
     const source = request.undoes?.kept ?? 'its backups';
-    if (!(await change({ driver, cluster, desired, source, ...guard }, values, host))) return;
+    const action = `restore of ${restoring.record.services.join(', ')}`;
+    const announcement = check ? 'none' : ({ kind: 'restore', action } as const);
+    if (!(await change({ driver, cluster, desired, source, announcement, ...guard }, values, host))) return;
     for (const service of restoring.record.services) {
       const summary = summaries.get(service)?.replace(/\p{Cc}/gu, ' ') ?? `the data of ${source}`;
       host.stdout.write(`${service} ${check ? 'can be' : 'was'} restored: ${summary}\n`);
