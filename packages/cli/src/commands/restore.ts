@@ -61,6 +61,12 @@ export const restore = defineCommand({
     ),
     check: flag({ description: 'Restore into scratch containers, report the result, and change nothing' }),
     undo: flag({ description: 'Return to the data that the last restore replaced' }),
+    from: single({
+      description: 'With --undo, the volume that an earlier restore has kept',
+      placeholder: 'VOLUME',
+      allowed: 'the name of a volume',
+      read: (text) => text || undefined,
+    }),
     resume: flag({ description: 'Only complete or cancel an interrupted restore' }),
     'skip-migrations': flag({ description: 'Do not run before-deploy and jobs on the restored data' }),
     'start-empty': startEmpty,
@@ -81,6 +87,7 @@ export const restore = defineCommand({
     const { services = [], snapshot: ids = [], check, undo } = values;
     const conflict = CONFLICTS.find((names) => names.every((name) => values[name]));
     if (conflict) throw new CliError('USAGE', `--${conflict[0]} cannot be combined with --${conflict[1]}`);
+    if (values.from && !undo) throw new CliError('USAGE', '--from needs --undo');
     const location = await locateCluster(values, host);
     const driver = await openClusterAt(location, host);
     const cluster = await driver.read();
@@ -97,7 +104,7 @@ export const restore = defineCommand({
     const request = {
       mode: check ? 'check' : 'restore',
       targets: undo ? [] : await chooseTargets({ services, ids, isCheck: check }, context),
-      undoes: undo ? await chooseKept(services, context) : undefined,
+      undoes: undo ? await chooseKept(services, values.from, context) : undefined,
       migrates: !values['skip-migrations'],
     } as const;
     const summaries = new Map<string, string>();

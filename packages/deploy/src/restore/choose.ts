@@ -91,17 +91,26 @@ export async function chooseTargets(
   throw new CliError('BACKUP_ABSENT', `no service of ${context.name} is backed up`);
 }
 
-/** Finds the last restore of these services. @throws CliError `VOLUME_ABSENT` */
-export async function chooseKept(services: readonly string[], context: DriverContext) {
-  const last = (await keptVolumes(context)).find((each) =>
-    services.every((name) => each.services.includes(name)),
+/** Finds the last restore of these services, or the one with this volume. @throws CliError `VOLUME_ABSENT` */
+export async function chooseKept(
+  services: readonly string[],
+  volume: string | undefined,
+  context: DriverContext,
+) {
+  const all = await keptVolumes(context);
+  const found = all.find(
+    (each) => each.kept === (volume ?? each.kept) && services.every((name) => each.services.includes(name)),
   );
-  if (last) return last;
+  if (found) return found;
+  const subject = services.join(' and ') || context.name;
   throw new CliError(
     'VOLUME_ABSENT',
-    `the server keeps no data from before a restore of ${services.join(' and ') || context.name}`,
+    `${volume ?? 'the server'} has no data from before a restore of ${subject}`,
     {
-      advice: msg`To restore a snapshot instead, see ${suggest('backups')}.`,
+      advice: [
+        ...all.map((each) => `${each.kept} has that of ${each.services.join(', ')}.`),
+        msg`To restore a snapshot instead, see ${suggest('backups')}.`,
+      ],
     },
   );
 }
