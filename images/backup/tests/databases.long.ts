@@ -75,7 +75,7 @@ it('restores all of PostgreSQL over init scripts, with a custom user whose passw
   await live.ready();
   await live.sql(`DROP DATABASE retired; CREATE DATABASE "a=b 'ü"; ALTER DATABASE postgres SET work_mem = '7MB';
     CREATE USER analyst PASSWORD 'charts' IN ROLE reading; CREATE TABLE notes AS SELECT 'CREATE ROLE reading;🛒' t;
-    GRANT SELECT ON notes TO reading; \\connect "dbname='a=b \\'ü'"\nCREATE TABLE "x|y" AS SELECT 1`);
+    GRANT SELECT ON notes TO reading; \\connect -reuse-previous=on "dbname='a=b \\'ü'"\nCREATE TABLE "x|y" AS SELECT 1`);
   const { snapshot, committed } = await live.backUpUnderWrites();
 
   const { sql, restore, node } = await startWith(`it's $ new`);

@@ -91,7 +91,7 @@ it('uses a REST server with a private CA', async () => {
 
 it('uses S3', async () => {
   await server.writeFiles({
-    '/rclone': { content: await condaProgram(stage, 'rclone', '1.71'), mode: 0o755 },
+    '/rclone': { content: await condaProgram(stage, 'rclone', '1.73.3'), mode: 0o755 },
   });
   await serve(9000, '/rclone serve s3 --addr :9000 --auth-key team,s3-secret /srv');
   const environment = { AWS_ACCESS_KEY_ID: 'team', AWS_SECRET_ACCESS_KEY: 's3-secret' };

@@ -11,6 +11,7 @@ import {
   type Table,
   waitUntil,
 } from './database.ts';
+import { withExistingRoles, withForcedDrop } from './postgres-script.ts';
 
 const PSQL = ['psql', '--no-psqlrc', '--no-password', '--quiet', '-At', '--set=ON_ERROR_STOP=1'];
 const hex = (name: string) => `encode(convert_to(${name}, 'UTF8'), 'hex')`;
@@ -25,9 +26,8 @@ const TABLES = `
   \\gexec`;
 
 /** Drops what init scripts have created. The dump itself recreates the other databases. */
-const DROP_DATABASES = `
-  SELECT format('ALTER DATABASE %I IS_TEMPLATE false', datname),
-    format('DROP DATABASE %I %s', datname, CASE WHEN :SERVER_VERSION_NUM >= 130000 THEN '(FORCE)' END)
+const dropDatabases = (options: string) => `
+  SELECT format('ALTER DATABASE %I IS_TEMPLATE false', datname), format('DROP DATABASE %I ${options}', datname)
   FROM pg_database WHERE datname NOT IN ('postgres', 'template0', 'template1') \\gexec`;
 
 export class Postgres implements Database {
@@ -73,11 +73,15 @@ export class Postgres implements Database {
   }
 
   async load(dump: AsyncIterable<Buffer>): Promise<string> {
-    await this.#query(DROP_DATABASES);
+    const canForce = Number(await this.#query('SHOW server_version_num')) >= 130_000;
+    await this.#query(dropDatabases(canForce ? '(FORCE)' : ''));
     const roles = await this.#query(
       'SELECT quote_ident(rolname) FROM pg_roles ORDER BY rolname <> session_user',
     );
-    await run(PSQL, { ...this.#options, input: withExistingRoles(dump, roles) });
+    await run(PSQL, {
+      ...this.#options,
+      input: withExistingRoles(canForce ? withForcedDrop(dump) : dump, roles),
+    });
     // A dump has no statistics, without which the app's first queries would be slow.
     for (const database of await this.#databases())
       await this.#query('SET statement_timeout = 0; ANALYZE', database);
@@ -102,41 +106,4 @@ export class Postgres implements Database {
   #query(input: string, database = 'postgres'): Promise<string[]> {
     return lines(PSQL, { ...this.#options, input, env: { ...this.#options.env, PGDATABASE: database } });
   }
-}
-
-/**
- * Adapts the start of a dump to a server that already has roles, so that any error can stop the load. The databases,
- * from the first `\connect` on, pass unchanged.
- *
- * @param roles quoted as in SQL. The first is the login, which keeps its present password.
- */
-export async function* withExistingRoles(
-  dump: AsyncIterable<Buffer>,
-  roles: readonly string[],
-): AsyncGenerator<Buffer> {
-  // Latin-1 preserves the bytes of any encoding.
-  const names = roles.map((role) => Buffer.from(role).toString('latin1'));
-  const omitted = [
-    'DROP ROLE IF EXISTS ',
-    `ALTER ROLE ${names[0]} WITH `,
-    ...names.map((name) => `CREATE ROLE ${name};`),
-  ];
-  const adapted = (line: string) => {
-    if (omitted.some((start) => line.startsWith(start))) return '';
-    // Since version 16, whose dumps specify INHERIT, a grantor needs the ADMIN option.
-    return / INHERIT (TRUE|FALSE)/.test(line) ? line : line.replace(/^(GRANT .+) GRANTED BY .+;$/, '$1;');
-  };
-  let start: string | undefined = '';
-  for await (const chunk of dump) {
-    if (start === undefined) {
-      yield chunk;
-      continue;
-    }
-    start += chunk.toString('latin1');
-    const end: number = start.indexOf('\n\\connect ');
-    if (end < 0) continue;
-    yield Buffer.from(start.slice(0, end).split('\n').map(adapted).join('\n') + start.slice(end), 'latin1');
-    start = undefined;
-  }
-  if (start !== undefined) throw new Error('the dump contains no database');
 }

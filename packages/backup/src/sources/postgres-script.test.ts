@@ -2,7 +2,7 @@ import { Readable } from 'node:stream';
 import { buffer, text } from 'node:stream/consumers';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { withExistingRoles } from './postgres.ts';
+import { withExistingRoles, withForcedDrop } from './postgres-script.ts';
 
 const ROLES = `DROP ROLE IF EXISTS "Zoë";\nCREATE ROLE "Zoë";\nALTER ROLE "Zoë" WITH PASSWORD 'old';\nCREATE ROLE reader;\n`;
 const adapt = (...chunks: Buffer[]) => withExistingRoles(Readable.from(chunks), ['"Zoë"', 'read']);
@@ -28,4 +28,15 @@ it('omits a grantor only if the dump is from before version 16', async () => {
 
 it('rejects a dump without databases', async () => {
   await expect(text(adapt(Buffer.from(ROLES)))).rejects.toThrow('no database');
+});
+
+it('forces the drop of the database postgres, but leaves a similar row, wherever the chunks end', async () => {
+  const script = (options: string) =>
+    `\nSET row_security = off;\n\nDROP DATABASE postgres${options};\nrow\nDROP DATABASE postgres;\n`;
+  for (let size = 1; size <= script('').length; size++) {
+    const chunks = script('').match(new RegExp(`.{1,${size}}`, 'gs')) ?? [];
+    expect(await text(withForcedDrop(Readable.from(chunks).map((each) => Buffer.from(each))))).toBe(
+      script(' (FORCE)'),
+    );
+  }
 });
