@@ -49,7 +49,7 @@ export async function openBackupApp(prefix: string) {
       services: {
         db: {
           image: postgres,
-          environment: { POSTGRES_PASSWORD: 'db-secret' },
+          environment: { POSTGRES_PASSWORD: 'db&se#cr@t (1)' },
           volumes: ['db:/var/lib/postgresql/data'],
           networks: ['back'],
           ...changes.db,

@@ -1,5 +1,4 @@
 /** Turns `x-rollcall.backup` into built-in services. */
-import { readFile } from 'node:fs/promises';
 import {
   type BackupConfig,
   REPOSITORY_DIRECTORY,
@@ -20,6 +19,7 @@ import {
   scheduleVariables,
 } from '@rollcall/deploy';
 import { certificatesVolume } from '@rollcall/drivers';
+import { readTextIfPresent } from '@rollcall/templating/files';
 import type { App, BuiltIn } from '../file/app.ts';
 import { EXTENSION } from '../file/extension.ts';
 import type { Project } from '../file/project.ts';
@@ -125,11 +125,10 @@ async function readRepository(keys: BackupKeys, project: Files): Promise<Reposit
     if (!value) return undefined;
     const text = content.test(value)
       ? value
-      : await readFile(localPath(value, project.directory), 'utf8').catch(() => '');
+      : ((await readTextIfPresent(localPath(value, project.directory)).catch(() => '')) ?? '');
     const reason = `must be ${what}, or the path of a readable file with that content`;
     if (!content.test(text)) project.reject([{ path: [EXTENSION, 'backup', key], reason }]);
-    // A checkout with other line endings must not change the node.
-    return text.trim().replaceAll('\r\n', '\n');
+    return text.trim();
   };
   const { repository: location = '', password = '', environment } = keys;
   const optional = {
