@@ -320,7 +320,7 @@ export {
   serviceVariable,
 } from './model/service-variables.ts';
 export type { Announcement } from './monitor/announcement.ts';
-export { askMonitor, deployedWebhook, reportBackups } from './monitor/client.ts';
+export { askMonitor, deployedConfig, reportBackups } from './monitor/client.ts';
 export { executeMonitored } from './monitor/monitored.ts';
 export { withAlerts } from './monitor/overview.ts';
 export { MONITOR_SECRET, monitorSpec } from './monitor/spec.ts';

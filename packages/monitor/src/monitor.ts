@@ -91,6 +91,7 @@ export class Monitor {
         .filter(({ kind }) => kind === 'backup')
         .map(({ service }) => backups.find((each) => each.service === service) ?? { service }),
       undelivered: outbox.length,
+      expected,
     };
   }
 

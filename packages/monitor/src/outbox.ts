@@ -41,9 +41,9 @@ export class Outbox {
     const time = new Date().toISOString();
     for (const { status, kind, text } of notices) this.#log.info({ status, kind }, text);
     const added = (webhook ? notices : []).map((notice) => ({
+      id: randomUUID(),
       ...notice,
       text: notice.text.slice(0, TEXT_MAX),
-      id: randomUUID(),
       app,
       time,
     }));

@@ -44,6 +44,8 @@ export const requestSchema = v.object({
   backups: v.optional(v.record(v.string(), v.number())),
   event: v.optional(
     v.object({
+      /** The CLI posts a message with the same ID if it gets no response. */
+      id: v.exactOptional(v.string()),
       status: v.picklist(['succeeded', 'failed']),
       kind: v.string(),
       subject: v.optional(v.string()),
@@ -66,6 +68,7 @@ export const monitorStatus = v.object({
   backups: v.array(v.object({ service: v.string(), succeededAt: v.optional(v.number()) })),
   /** The number of messages that wait for the webhook. */
   undelivered: v.number(),
+  expected: v.optional(expectedSchema),
 });
 
 /** The response to an event follows the first attempt to deliver it. */

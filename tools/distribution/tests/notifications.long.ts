@@ -179,5 +179,7 @@ test('a dead monitor shows in ps, and a deploy starts it again', async () => {
 
 test('an empty URL is a risk to confirm', async () => {
   await app.set({ WEBHOOK: '' });
-  expect(await app.succeed('deploy --dry-run')).toContain('! notifications are turned off');
+  expect(await app.succeed('deploy --dry-run')).toMatch(
+    /! notifications are turned off.*! the heartbeat stops/s,
+  );
 });

@@ -39,7 +39,7 @@ async function deployed(app: App = APPS['a web app that needs a database']): Pro
   return simulation;
 }
 
-const quietTimes = () => requests.map(({ quietSeconds }) => quietSeconds).join();
+const quietTimes = () => requests.flatMap(({ quietSeconds }) => quietSeconds ?? []).join();
 
 it('an app without a monitor sends no request', async () => {
   await (await Simulation.deployed(APPS['a web app with a migration'])).succeed('ps');
@@ -93,6 +93,34 @@ it('a stopped database is still expected, and a service with 0 nodes is not', as
   expect(requests.at(-1)?.expected?.services).toMatchObject([
     { service: 'db', containers: [{ name: 'shop-db1' }] },
   ]);
+});
+
+it('a pruned database and a pruned node stay expected, until a command removes them', async () => {
+  const simulation = await deployed((version) => ({
+    api: { image: `app:${version}`, deploy: { replicas: 2 }, 'x-rollcall': { port: 80 } },
+    db: { image: 'postgres:17' },
+  }));
+  const expectedAfter = async (line: string) => {
+    await simulation.succeed(line);
+    const { expected } = requests.at(-1) ?? {};
+    response = { status: { problems: [], backups: [], undelivered: 0, expected } };
+    return expected?.services;
+  };
+  await expectedAfter('deploy 1');
+  for (const name of ['shop-db1', 'shop-api1']) simulation.host.remove(simulation.host.get(name).id);
+  expect(await expectedAfter('restart api')).toMatchObject([{ nodes: { length: 2 } }, { service: 'db' }]);
+  expect(await expectedAfter('scale 1 --service api')).toMatchObject([
+    { nodes: { length: 1 } },
+    { service: 'db' },
+  ]);
+});
+
+it('ps reports a monitor that an interrupted deploy has left without a list', async () => {
+  const simulation = await deployed();
+  response = {
+    status: { problems: [], backups: [], undelivered: 0, expected: { services: [], balancers: [] } },
+  };
+  expect((await simulation.succeed('ps')).stdout).toContain('monitor1: it watches nothing yet');
 });
 
 it('a broken monitor is a warning in a deploy, and a problem in ps', async () => {

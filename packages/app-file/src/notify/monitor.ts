@@ -2,7 +2,7 @@
 import {
   builtInName,
   type Cluster,
-  deployedWebhook,
+  deployedConfig,
   MONITOR_SECRET,
   monitorSpec,
   type Risk,
@@ -35,6 +35,10 @@ export function monitorServices(app: App, specs: readonly Spec[], taken: readonl
 
 /** The removal of the whole monitor is a risk like that of any service. */
 export async function notifyRisks(app: App, cluster: Cluster): Promise<Risk[]> {
-  const losesWebhook = hasMonitor(app) && !app.cluster.notify?.url && (await deployedWebhook(cluster));
-  return riskyChanges(losesWebhook ? ['notifications are turned off: x-rollcall.notify has no url'] : []);
+  const { url, heartbeat } = app.cluster.notify ?? {};
+  const before = hasMonitor(app) ? await deployedConfig(cluster) : undefined;
+  return riskyChanges([
+    ...(before?.webhook && !url ? ['notifications are turned off: x-rollcall.notify has no url'] : []),
+    ...(before?.heartbeat && !heartbeat ? ['the heartbeat stops: x-rollcall.notify has none'] : []),
+  ]);
 }

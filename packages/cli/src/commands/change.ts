@@ -14,6 +14,7 @@ import {
   type RolloutOptions,
   storageWarnings,
 } from '@rollcall/deploy';
+import { post } from '@rollcall/monitor';
 import { planText, risksText } from '../output/plan-text.ts';
 import { createPaint } from '../output/text.ts';
 import { confirm } from './confirm.ts';
@@ -89,7 +90,7 @@ export async function change(
   }
   for (const warning of await storageWarnings(plan, cluster)) progress.warn(warning);
   if (options['dry-run']) return undefined;
-  await executeMonitored(plan, context, request.announcement);
+  await executeMonitored(plan, { ...context, post }, request.announcement);
   return { isChanged: plan.changes.length > 0 };
 }
 

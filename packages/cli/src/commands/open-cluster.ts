@@ -41,8 +41,13 @@ export async function resumeRestore(
   host: CommandHost,
 ): Promise<boolean> {
   const record = unfinishedRestore(cluster);
+  const announcement = { kind: 'restore', action: 'cleanup of an interrupted restore' } as const;
   if (record)
-    await change({ driver, cluster, desired: restoringApp(resumedRestore(record, cluster)) }, options, host);
+    await change(
+      { driver, cluster, desired: restoringApp(resumedRestore(record, cluster)), announcement },
+      options,
+      host,
+    );
   return record !== undefined;
 }
 

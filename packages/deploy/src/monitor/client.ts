@@ -2,11 +2,11 @@
 import {
   MONITOR_CONFIG_FILE,
   MONITOR_PROGRAM,
+  type MonitorConfig,
   type MonitorRequest,
   type MonitorStatus,
   monitorResponse,
   parseConfig,
-  type Webhook,
 } from '@rollcall/monitor';
 import * as v from 'valibot';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -38,11 +38,11 @@ export async function askMonitor(
   return parsed.success && 'status' in parsed.output ? parsed.output.status : undefined;
 }
 
-/** The webhook of the monitor, even if that is stopped. */
-export async function deployedWebhook(cluster: Cluster): Promise<Webhook | undefined> {
+/** The configuration of the monitor, even if that is stopped. */
+export async function deployedConfig(cluster: Cluster): Promise<MonitorConfig | undefined> {
   const monitor = findMonitor(cluster);
   const text = monitor && (await cluster.engine.readFile(monitor.id, MONITOR_CONFIG_FILE));
-  return text ? parseConfig(text).webhook : undefined;
+  return text ? parseConfig(text) : undefined;
 }
 
 /** @param backups when backups succeeded outside their schedule, in ms since the epoch, by the backup node's service */

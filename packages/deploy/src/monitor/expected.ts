@@ -9,6 +9,7 @@ import { exposedPorts } from '../model/image-config.ts';
 import { plainContainers } from '../model/labels.ts';
 import { hasSchedule } from '../model/schedule.ts';
 import { NO_PORT } from '../model/service-variables.ts';
+import type { DesiredApp } from '../plan/desired.ts';
 import { serviceKeys } from '../plan/workload.ts';
 import type { Release } from '../releases/release.ts';
 import { findMonitor } from './client.ts';
@@ -55,6 +56,38 @@ export async function readExpected(
     host: name,
   }));
   return { services, balancers: onHosts ?? balancers.map(({ node }) => ({ node })), host };
+}
+
+/** A container that something else has removed, such as a prune, stays expected until a command decides otherwise. */
+export function withLost(found: Expected, before: Expected, desired: DesiredApp, cluster: Cluster): Expected {
+  const { workloads = [], obsolete = [], traffic, balancers } = desired;
+  const scaled = workloads.filter(({ keepsOutdated }) => keepsOutdated || (desired.record && !desired.whole));
+  const decided = [...obsolete, ...scaled, traffic?.removed].map((each) => each?.service);
+  const containers = allContainers(cluster);
+  const isGone = (name: string) => !containers.some(({ id, node }) => id === name || node === name);
+  const padded = <T>(now: readonly T[], old: readonly T[], nameOf: (each: T) => string) =>
+    [...now, ...old.filter((each) => isGone(nameOf(each)))].slice(0, Math.max(now.length, old.length));
+
+  const services = new Map(found.services.map((each) => [each.service, each]));
+  for (const old of before.services.filter(({ service }) => !decided.includes(service))) {
+    const { service } = old;
+    const now = services.get(service);
+    if (!now) {
+      if (!containers.some((each) => each.service === service)) services.set(service, old);
+    } else if ('nodes' in now && 'nodes' in old)
+      services.set(service, { ...now, nodes: padded(now.nodes, old.nodes, String) });
+    else if ('containers' in now && 'containers' in old)
+      services.set(service, { ...now, containers: padded(now.containers, old.containers, ({ id }) => id) });
+  }
+  const hasDecidedBalancers =
+    found.host !== undefined || (balancers !== undefined && desired.record !== undefined);
+  return {
+    ...found,
+    services: [...services.values()],
+    balancers: hasDecidedBalancers
+      ? found.balancers
+      : padded(found.balancers, before.balancers, ({ node }) => node),
+  };
 }
 
 /** A script that is still running looks like a server. */

@@ -1,6 +1,6 @@
 /** Keeps the monitor informed while a command changes its app. Nothing here makes the command fail. */
 import { randomUUID } from 'node:crypto';
-import { parseConfig, post, type Webhook } from '@rollcall/monitor';
+import { parseConfig, type post, type Webhook } from '@rollcall/monitor';
 import { pendingRelease } from '../cluster/pending.ts';
 import type { DriverContext } from '../driver.ts';
 import { execute } from '../execute/execute.ts';
@@ -10,13 +10,18 @@ import type { CheckedPlan } from '../plan/checked-plan.ts';
 import type { DesiredApp } from '../plan/desired.ts';
 import { History } from '../releases/history.ts';
 import { type Announcement, announcementOf, type CommandEvent, eventOf } from './announcement.ts';
-import { askMonitor, deployedWebhook, findMonitor } from './client.ts';
-import { readExpected } from './expected.ts';
+import { askMonitor, deployedConfig, findMonitor } from './client.ts';
+import { readExpected, withLost } from './expected.ts';
 import { isMonitor, MONITOR_SECRET } from './spec.ts';
 
 /** If the command is killed, alerts resume after this time. */
 const QUIET_SECONDS = 90;
 const RENEWAL_MS = 30_000;
+
+interface MonitoredContext extends DriverContext {
+  /** Posts from this machine, when no monitor can. */
+  readonly post: typeof post;
+}
 
 interface Outcome {
   readonly desired: DesiredApp;
@@ -32,7 +37,7 @@ interface Outcome {
  */
 export async function executeMonitored(
   plan: CheckedPlan,
-  outer: DriverContext,
+  outer: MonitoredContext,
   announcement: Announcement | 'none' | undefined = announcementOf(plan),
 ): Promise<void> {
   const { desired } = plan;
@@ -75,15 +80,17 @@ async function renewQuiet(context: DriverContext, ended: AbortSignal): Promise<v
   }
 }
 
-async function conclude({ desired, announcement, error }: Outcome, context: DriverContext): Promise<void> {
+async function conclude(outcome: Outcome, context: MonitoredContext): Promise<void> {
+  const { desired, announcement, error } = outcome;
+  if (error === undefined && desired.teardown && desired.teardown.service === undefined) return;
   const { clock, progress, succeededBackups: backups } = context;
   const {
     cluster = context,
     release,
     expected,
     webhook,
-  } = (await readResult(context).catch(() => undefined)) ?? {};
-  const event = announcement && eventOf(announcement, error, release);
+  } = (await readResult(outcome, context).catch(() => undefined)) ?? {};
+  const event = announcement && { ...eventOf(announcement, error, release), id: randomUUID() };
   const status =
     expected && (await askMonitor({ quietSeconds: 0, expected, backups, event }, cluster, clock));
   if (!status && findMonitor(cluster))
@@ -98,11 +105,21 @@ async function conclude({ desired, announcement, error }: Outcome, context: Driv
   if (fallback) await postDirectly(fallback, event, context);
 }
 
-async function readResult({ driver }: DriverContext) {
+async function readResult({ desired, error }: Outcome, { driver, clock }: DriverContext) {
   const cluster = await driver.read();
-  const [{ current }, webhook] = await Promise.all([History.read(cluster), deployedWebhook(cluster)]);
-  const expected = findMonitor(cluster) && (await readExpected(cluster, current, driver.hosts));
-  return { cluster, webhook, expected, release: pendingRelease(cluster) === undefined ? current : undefined };
+  const isWholeApp = desired.whole === 'deploy' && error === undefined;
+  const [{ current }, config, before] = await Promise.all([
+    History.read(cluster),
+    deployedConfig(cluster),
+    isWholeApp ? undefined : askMonitor({}, cluster, clock),
+  ]);
+  const found = findMonitor(cluster) && (await readExpected(cluster, current, driver.hosts));
+  return {
+    cluster,
+    webhook: config?.webhook,
+    expected: found && withLost(found, before?.expected ?? found, desired, cluster),
+    release: pendingRelease(cluster) === undefined ? current : undefined,
+  };
 }
 
 function desiredWebhook({ workloads, secrets }: DesiredApp): Webhook | undefined {
@@ -112,12 +129,11 @@ function desiredWebhook({ workloads, secrets }: DesiredApp): Webhook | undefined
 
 async function postDirectly(
   webhook: Webhook,
-  event: CommandEvent,
-  { name, progress }: DriverContext,
+  event: CommandEvent & { readonly id: string },
+  { name, progress, post }: MonitoredContext,
 ): Promise<void> {
   const delivery = await post(webhook, {
     ...event,
-    id: randomUUID(),
     app: name,
     time: new Date().toISOString(),
   });

@@ -11,6 +11,8 @@ type Alert = Pick<MonitorStatus['problems'][number], 'kind' | 'subject' | 'text'
 };
 
 const RUN_KINDS = ['job', 'backup'];
+/** A node's problem that consists only of a failed run. */
+const FAILED_RUN = /^its run of [^;]*$/;
 
 /**
  * Each alert is one problem, with those of its containers as details.
@@ -23,11 +25,12 @@ export function withAlerts(
   cluster: Cluster,
 ): Overview {
   const monitor = findMonitor(cluster);
-  if (!monitor) return overview;
+  // An app with backups is meant to have one.
+  if (!monitor && !cluster.containers.some(({ spec }) => spec?.backup)) return overview;
   const alerts: readonly Alert[] = status?.problems ?? [
     {
       kind: 'monitor',
-      subject: monitor.service,
+      subject: monitor?.service,
       text: 'The monitor is not responding, so no notifications are sent.',
     },
   ];
@@ -38,22 +41,32 @@ export function withAlerts(
       (each) => each.subject === line.node || (container && concerns(each, container)),
     );
     // The monitor repeats a node's report of a failed run, and also knows of a later `rollcall backup`.
-    const isJudged = alert ? RUN_KINDS.includes(alert.kind) : status && container?.spec?.backup;
-    return isJudged && container?.state === 'running' ? [] : [{ line, alert }];
+    const isBackedUp = status?.backups.some(
+      (each) => each.service === container?.service && each.succeededAt,
+    );
+    const isJudged = alert ? RUN_KINDS.includes(alert.kind) : isBackedUp;
+    return isJudged && FAILED_RUN.test(String(line.problem)) ? [] : [{ line, alert }];
   });
   const linesOf = (alert: Alert | undefined) =>
     found.filter((each) => each.alert === alert).map(({ line }) => line);
   const problems = alerts.map((alert) => {
     const { kind, subject: node = cluster.name, text, since } = alert;
     const details = linesOf(alert).map((line) => msg`${line.node}: ${line.problem}`);
-    if (!status && details.length === 0) details.push(msg`See ${suggest(`logs ${node}`)}.`);
+    if (!status && details.length === 0)
+      details.push(msg`Run ${suggest(monitor ? `restart ${node}` : 'deploy')}.`);
     return { node, problem: text, alert: { kind, since: isoTime(since), details } };
   });
+  const problem = msg`it watches nothing yet, because its deploy was interrupted; run ${suggest('deploy')}`;
+  const idle = monitor && status?.expected?.balancers.length === 0 ? [{ node: monitor.node, problem }] : [];
   const backups = status?.backups.map(({ service, succeededAt }) => ({
     service,
     succeededAt: isoTime(succeededAt),
   }));
-  return { ...overview, problems: [...problems, ...linesOf(undefined)], ...(backups && { backups }) };
+  return {
+    ...overview,
+    problems: [...problems, ...idle, ...linesOf(undefined)],
+    ...(backups && { backups }),
+  };
 }
 
 function concerns({ kind, subject }: Alert, { role, service, closedPorts }: FoundContainer): boolean {
