@@ -48,14 +48,13 @@ it('connects to MariaDB once for each start', async () => {
   expect(await app.next('firing down sql')).toEqual(['sql is down: it is not running.']);
   await container.start();
   await app.next('resolved down sql');
-  await container.kill();
 });
 
 it('finds a crash loop of a container that Docker restarts', async () => {
   const cmd = ['sh', '-c', 'until sleep 3; test -e /broken; do :; done; exit 1'];
   const { container, expected } = await app.startPlain('queue', [8000], { image: 'rollcall/os', cmd });
   await app.cluster.stage.docker.getContainer(container.id).update({ RestartPolicy: { Name: 'always' } });
-  await app.watch({ services: [expected] });
+  await app.watch({ services: [{ ...expected, mayFinish: true }] });
   await shell(container, 'touch /broken');
   const [problem] = await until('a problem', async () => (await app.tell()).problems, {
     accept: ({ length }) => length > 0,
@@ -72,6 +71,28 @@ it('finds a volume without inodes', async () => {
   expect(await app.next('firing disk')).toEqual(['The disk is nearly full: 5 of 100 inodes are free.']);
   await shell(app.receiver, `rm ${MONITOR_DIRECTORY}/fill*`);
   await app.next('resolved disk');
+});
+
+it('stops its heartbeat while the webhook rejects a problem, and announces that later', async () => {
+  await app.monitor.container.stop();
+  await app.startMonitor({ intervalMs: 100 });
+  await app.respondWith(404);
+  // An excused problem starts after 180 checks, which is twice as long as a message may be stuck.
+  const startProblem = async (...names: string[]) => {
+    const services = names.map((service) => ({ kind: 'service' as const, service, nodes: ['absent'] }));
+    await app.tell({ quietSeconds: 600, expected: { services, balancers: [] } });
+    await until('the problem', async () => (await app.tell()).undelivered === names.length, {
+      everyMs: 1_000,
+    });
+    return await app.heartbeats();
+  };
+  await startProblem('a');
+  expect(await startProblem('a', 'b')).toBe(await startProblem('a', 'b', 'c'));
+  await app.respondWith(200);
+  await app.next('firing down a', 'firing down b', 'firing down c');
+  await app.silence();
+  await app.tell({ expected: { services: [], balancers: [] } });
+  await app.next('resolved down a', 'resolved down b', 'resolved down c');
 });
 
 it('finds a crash loop that is too slow for Docker to delay the restarts', async () => {

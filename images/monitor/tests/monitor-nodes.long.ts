@@ -48,7 +48,7 @@ it('finds a worker that keeps crashing, but not one that exits on purpose or is 
 });
 
 it('finds a job that times out, and one whose node is gone', async () => {
-  const env = { ROLLCALL_SCHEDULE: '*/2 * * * * *', ROLLCALL_SCHEDULE_TIMEOUT_SECONDS: '5' };
+  const env = { ROLLCALL_SCHEDULE: '*/5 * * * * *', ROLLCALL_SCHEDULE_TIMEOUT_SECONDS: '5' };
   const { container } = await app.startScript('report1', 'test ! -e /slow || exec sleep 60', env);
   await app.watch({ services: [{ kind: 'job', service: 'report', nodes: ['report1'] }] });
   await shell(container, 'touch /slow');
@@ -59,7 +59,6 @@ it('finds a job that times out, and one whose node is gone', async () => {
   expect(await app.next('firing job report')).toEqual(['report starts no runs: its node is not running.']);
   await container.start();
   await app.next('resolved job report');
-  await container.stop();
 });
 
 it('adds up the errors of two balancers, and ignores those of a deploy, maintenance or an outage', async () => {

@@ -151,9 +151,13 @@ export class MonitoredApp {
     return texts;
   }
 
+  async heartbeats(): Promise<number> {
+    return (await this.#lines()).filter(({ id }) => !id).length;
+  }
+
   /** Expects no message during at least this many checks. Every sixth check sends a heartbeat. */
   async silence(checks = 6): Promise<void> {
-    const count = async () => (await this.#lines()).filter(({ id }) => !id).length;
+    const count = () => this.heartbeats();
     const end = (await count()) + Math.ceil(checks / 6) + 1;
     await until('heartbeats', count, { accept: (now) => now >= end });
     await this.next();

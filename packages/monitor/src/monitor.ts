@@ -19,6 +19,9 @@ import { ping } from './webhook/webhook.ts';
 
 /** After a reboot, the other containers get this many checks to start. */
 const STARTUP = 2 * MINUTE;
+const REJECTED_RETRY = 5 * MINUTE;
+/** Once messages have been stuck for this many checks, a missing heartbeat is the only way to tell anyone. */
+const STUCK = 15 * MINUTE;
 const SAMPLE_INTERVAL_MS = 500;
 /** A little longer than one attempt to deliver a message. */
 const RESPONSE_TIMEOUT_MS = 12_000;
@@ -33,6 +36,7 @@ export class Monitor {
   #memory = NO_MEMORY;
   #nodes: readonly SeenNode[] = [];
   #checks = 0;
+  #stuckChecks = 0;
   /** These two are on the monotonic clock. */
   #nextAt = 0;
   #quietUntil: number;
@@ -82,7 +86,7 @@ export class Monitor {
   }
 
   status(): MonitorStatus {
-    const { incidents, expected, backups, outbox, webhookFailure } = this.#store.state;
+    const { incidents, expected, backups, outbox, rejected, webhookFailure } = this.#store.state;
     return {
       problems: [...incidents, webhookFailure ?? [], this.#heartbeatFailure ?? []]
         .flat()
@@ -90,7 +94,7 @@ export class Monitor {
       backups: expected.services
         .filter(({ kind }) => kind === 'backup')
         .map(({ service }) => backups.find((each) => each.service === service) ?? { service }),
-      undelivered: outbox.length,
+      undelivered: outbox.length + rejected.length,
       expected,
     };
   }
@@ -117,8 +121,10 @@ export class Monitor {
     this.#nodes = nodes;
     this.#memory = memory;
     void this.#outbox.add(notices, state);
+    if (this.#checks % REJECTED_RETRY === 0) void this.#outbox.retryRejected();
+    this.#stuckChecks = state.webhookFailure && this.status().undelivered > 0 ? this.#stuckChecks + 1 : 0;
     // Only a monitor that completes its checks sends heartbeats.
-    if (this.#checks % MINUTE === 0) void this.#sendHeartbeat(signal);
+    if (this.#checks % MINUTE === 0 && this.#stuckChecks < STUCK) void this.#sendHeartbeat(signal);
     this.#checks += 1;
     statusChanged();
   }

@@ -3,6 +3,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { firing } from './judge/incidents.ts';
 import { Outbox } from './outbox.ts';
 import { NEW_STATE, type State } from './state.ts';
 import type { Message } from './webhook/message.ts';
@@ -81,4 +82,22 @@ it('sends the open problems to a new URL, but not again to the same one', async 
     open(path);
     expect(await delivered()).toBe(all);
   }
+});
+
+it('repeats a rejected announcement while its problem is open', async () => {
+  const { open, delivered } = await setUp(404, 404);
+  const incidents = ['a', 'b'].map((key) => ({
+    key,
+    kind: key,
+    text: key,
+    resolution: '',
+    since: 0,
+    recovery: 1,
+  }));
+  const outbox = open();
+  await outbox.add(incidents.map(firing), { incidents });
+  await outbox.add([], { incidents: incidents.slice(1) });
+  await outbox.retryRejected();
+  await outbox.retryRejected();
+  expect(await delivered()).toBe('abb');
 });

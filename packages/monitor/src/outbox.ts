@@ -31,7 +31,12 @@ export class Outbox {
     const webhook = config.webhook && digestOf(config.webhook.url);
     // A new receiver gets the current problems instead of its predecessor's backlog.
     if (webhook !== store.state.webhook)
-      void this.add(store.state.incidents.map(firing), { webhook, outbox: [], webhookFailure: undefined });
+      void this.add(store.state.incidents.map(firing), {
+        webhook,
+        outbox: [],
+        rejected: [],
+        webhookFailure: undefined,
+      });
     else void this.#deliveries.run();
   }
 
@@ -52,6 +57,14 @@ export class Outbox {
       this.#log.warn({ count: outbox.length - MESSAGES_MAX }, 'dropping the oldest undelivered messages');
     const stored = this.#store.update({ ...changes, outbox: outbox.slice(-MESSAGES_MAX) });
     return added.length === 0 ? stored : this.#deliveries.run();
+  }
+
+  /** Queues the rejected announcements again, because a proxy may reject requests while the receiver behind it restarts. */
+  async retryRejected(): Promise<void> {
+    const { outbox, rejected } = this.#store.state;
+    if (rejected.length === 0) return;
+    await this.#store.update({ outbox: [...this.#stillOpen(rejected), ...outbox], rejected: [] });
+    await this.#deliveries.run();
   }
 
   /** Waits for the current attempt, because the next monitor would repeat one that is cut short. */
@@ -76,11 +89,23 @@ export class Outbox {
         return await store.update({ webhookFailure });
       }
       this.#failures = 0;
+      const rejected = [
+        ...store.state.rejected.filter((each) => !isSameProblem(each, message)),
+        ...(delivery.outcome === 'permanent' ? [message] : []),
+      ];
       await store.update({
+        rejected: this.#stillOpen(rejected),
         webhookFailure,
         outbox: store.state.outbox.filter(({ id }) => id !== message.id),
       });
     }
+  }
+
+  #stillOpen(messages: State['outbox']): State['outbox'] {
+    const { incidents } = this.#store.state;
+    return messages.filter(
+      (message) => message.status === 'firing' && incidents.some((each) => isSameProblem(each, message)),
+    );
   }
 
   #retryLater(requestedMs = 0): void {
@@ -95,6 +120,10 @@ export class Outbox {
       Math.max(requestedMs, backoffMs),
     );
   }
+}
+
+function isSameProblem(one: Pick<Problem, 'kind' | 'subject'>, other: Notice): boolean {
+  return one.kind === other.kind && one.subject === other.subject;
 }
 
 /** Logs a failure unless it repeats the previous one. */

@@ -26,11 +26,13 @@ export const stateSchema = v.object({
   incidents: v.array(incident),
   /** The IDs of the containers that have responded on a port. */
   servers: v.array(v.string()),
-  /** The IDs of those that have run for longer than a script is expected to. */
+  /** The IDs of those that have run for longer, or more often, than a script is expected to. */
   lasting: v.array(v.string()),
   backups: v.array(v.object({ service: v.string(), succeededAt: v.number() })),
   /** Oldest first. */
   outbox: v.array(message),
+  /** The announcements of open problems that the webhook has rejected. */
+  rejected: v.array(message),
   /** A digest of the URL that the messages are for. */
   webhook: v.optional(v.string()),
   webhookFailure: v.optional(problemSchema),
@@ -47,6 +49,7 @@ export const NEW_STATE: State = {
   lasting: [],
   backups: [],
   outbox: [],
+  rejected: [],
 };
 
 /** Keeps the latest time of each service. */

@@ -18,7 +18,8 @@ export function judgeBalancers(expected: Expected, seen: Observation, crashes: C
   const live = balancersOf(seen);
   // A custom template may have no dashboard, and a balancer with a full disk is unhealthy but still serves.
   const working = live.filter(
-    ({ state, report }) => state || !report || report.isHealthy || report.isDrained,
+    ({ state, report }) =>
+      report?.isDrained || (state ? state.acceptsHeldPorts !== false : report?.isHealthy !== false),
   );
   const loop = worstOf(live.map(({ name }) => judgeCrashes('A balancer', name, crashes)));
   const stability = isFault(loop) ? { ...loop, subject: undefined } : loop;

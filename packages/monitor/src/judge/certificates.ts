@@ -2,12 +2,12 @@ import { timeText } from '@rollcall/schedule';
 import type { HostStatus, Observation } from '../observe/observation.ts';
 import type { Expected } from '../protocol.ts';
 import { balancersOf } from './balancers.ts';
-import { type Fault, type Findings, MINUTE } from './finding.ts';
+import { type Fault, type Findings, HOUR, MINUTE } from './finding.ts';
 
 /** An order may be in progress. */
 const URGENT_DELAY = 10 * MINUTE;
 /** Most failures of a CA are over long before the certificate expires. */
-const RENEWAL_DELAY = 6 * 60 * MINUTE;
+const RENEWAL_DELAY = 6 * HOUR;
 
 /** A host has a problem if it has one at any balancer. */
 export function judgeCertificates(expected: Expected, seen: Observation): Findings {

@@ -1,10 +1,10 @@
 /** Finds crash loops, including those in which the app is up at every check. */
 import type { Observation } from '../observe/observation.ts';
 import { containersOf, type Expected } from '../protocol.ts';
-import { type Finding, MINUTE } from './finding.ts';
+import { type Finding, HOUR, MINUTE } from './finding.ts';
 
-const WINDOW = 10 * MINUTE;
-const CRASHES_IN_A_LOOP = 3;
+const FAST_LOOP = { crashes: 3, within: 10 * MINUTE };
+const SLOW_LOOP = { crashes: 5, within: HOUR };
 
 interface History {
   /** How many checks ago its latest crashes were, newest first. */
@@ -27,12 +27,13 @@ export function nextCrashes(
 ): Crashes {
   const next = new Map<string, History>();
   for (const [name, history] of before) {
-    const ages = history.ages.map((age) => age + 1).filter((age) => age <= WINDOW);
-    if (history.absence < WINDOW) next.set(name, { ...history, ages, absence: history.absence + 1 });
+    const ages = history.ages.map((age) => age + 1).filter((age) => age <= SLOW_LOOP.within);
+    if (history.absence < SLOW_LOOP.within)
+      next.set(name, { ...history, ages, absence: history.absence + 1 });
   }
   const note = (name: string, hasCrashed: boolean, marks?: Pick<History, 'boot' | 'lastCrash'>) => {
     const ages = [...(hasCrashed && !isQuiet ? [0] : []), ...(next.get(name)?.ages ?? [])];
-    next.set(name, { ...marks, ages: ages.slice(0, CRASHES_IN_A_LOOP), absence: 0 });
+    next.set(name, { ...marks, ages: ages.slice(0, SLOW_LOOP.crashes), absence: 0 });
   };
   for (const { name, tags, report } of seen.nodes) {
     const last = before.get(name);
@@ -45,8 +46,10 @@ export function nextCrashes(
 
 export function judgeCrashes(subject: string, name: string, crashes: Crashes): Finding {
   const ages = crashes.get(name)?.ages ?? [];
-  const [newest = WINDOW] = ages;
-  if (newest > 0 || ages.length < CRASHES_IN_A_LOOP) return newest < suspicion(ages) ? 'unknown' : 'good';
+  const latest = ages.slice(0, FAST_LOOP.crashes);
+  const recent = latest.filter((age) => age <= FAST_LOOP.within);
+  const isLoop = recent.length === FAST_LOOP.crashes || ages.length === SLOW_LOOP.crashes;
+  if (ages[0] !== 0 || !isLoop) return Math.min(...recent) < suspicion(recent) ? 'unknown' : 'good';
   return {
     kind: 'crash-loop',
     subject,
@@ -54,7 +57,7 @@ export function judgeCrashes(subject: string, name: string, crashes: Crashes): F
     resolution: `${subject} has stopped crashing.`,
     delay: 1,
     // This outlasts the time between two crashes, also for a successor that lacks the history.
-    recovery: MINUTE + Math.max(...ages),
+    recovery: MINUTE + Math.max(...latest),
   };
 }
 

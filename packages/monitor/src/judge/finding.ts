@@ -1,5 +1,6 @@
 /** Durations are numbers of checks, so a clock that jumps does not affect them. These assume one check every 10 s. */
 export const MINUTE = 6;
+export const HOUR = 60 * MINUTE;
 /** Longer than a restart takes. */
 export const OUTAGE_DELAY = 4;
 /** For a fault that a running command or another problem explains. */

@@ -1,10 +1,10 @@
 /** Turns the findings of many checks into one message at the start of a problem, and one at its end. */
 import type { Incident } from '../state.ts';
 import type { Message } from '../webhook/message.ts';
-import { type Fault, type Finding, type Findings, isFault, MINUTE } from './finding.ts';
+import { type Fault, type Finding, type Findings, HOUR, isFault, MINUTE } from './finding.ts';
 
 /** A problem that returns within this time is flapping. It is also the longest recovery. */
-const FLAP_WINDOW = 60 * MINUTE;
+const FLAP_WINDOW = HOUR;
 const FLAP_FACTOR = 5;
 /** Sums of fractions are inexact. */
 const COMPLETE = 1 - 1e-9;

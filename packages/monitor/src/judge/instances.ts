@@ -1,11 +1,13 @@
 /** Presents the nodes and containers of all kinds of services in one way. */
 import { isBackend } from '@rollcall/membership';
-import type { Observation, SeenNode } from '../observe/observation.ts';
+import type { Observation, SeenContainer, SeenNode } from '../observe/observation.ts';
 import { containersOf, type Expected, type NodeService, type PlainService } from '../protocol.ts';
 import type { State } from '../state.ts';
 import { MINUTE } from './finding.ts';
 
 const LONGEST_SCRIPT = 10 * MINUTE;
+/** A script may fail once, and succeed when Docker restarts it. */
+const SCRIPT_STARTS_MAX = 2;
 
 export interface Instance {
   readonly name: string;
@@ -32,8 +34,7 @@ export function nodeInstances(wanted: NodeService, expected: Expected, seen: Obs
     .filter(({ service }) => service === wanted.service);
   for (const { node } of servers) if (states.get(node) === 'up') states.set(node, 'failing');
   for (const { node, state, up } of servers) if (up && state === 'ready') states.set(node, 'up');
-  if (wanted.kind !== 'service')
-    for (const { name } of anonymous(expected, seen)) states.set(name, 'unknown');
+  if (wanted.kind === 'worker') for (const { name } of anonymous(expected, seen)) states.set(name, 'unknown');
   return [...states].map(([name, state]) => ({ name, state }));
 }
 
@@ -45,7 +46,7 @@ function stateOf({ tags, report }: SeenNode): Instance['state'] {
   return report.isReady === false ? 'failing' : 'up';
 }
 
-/** Workers without a report that were started after the last command. They could belong to any service. */
+/** Workers without a report that were started after the last command. They could belong to any worker, but jobs keep their names. */
 function anonymous({ services }: Expected, { nodes }: Observation): SeenNode[] {
   const named = services.flatMap((each) => ('nodes' in each ? each.nodes : []));
   return nodes.filter(({ name, tags, report }) => tags.role === 'app' && !report && !named.includes(name));
@@ -59,8 +60,12 @@ export function classifyContainers(
   const ids = containersOf(expected).map(({ id }) => id);
   return {
     servers: ids.filter((id) => servers.includes(id) || containers.get(id)?.state === 'responding'),
-    lasting: ids.filter((id) => lasting.includes(id) || (containers.get(id)?.uptime ?? 0) > LONGEST_SCRIPT),
+    lasting: ids.filter((id) => lasting.includes(id) || isLasting(containers.get(id))),
   };
+}
+
+function isLasting(seen: SeenContainer | undefined): boolean {
+  return seen !== undefined && (seen.uptime > LONGEST_SCRIPT || seen.starts > SCRIPT_STARTS_MAX);
 }
 
 export function containerInstances(

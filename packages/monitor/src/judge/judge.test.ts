@@ -12,11 +12,10 @@ import type {
 } from '../observe/observation.ts';
 import type { Expected } from '../protocol.ts';
 import { NEW_STATE, type State } from '../state.ts';
-import { MINUTE } from './finding.ts';
+import { HOUR, MINUTE } from './finding.ts';
 import { judge, NO_MEMORY } from './judge.ts';
 
 const START = Date.UTC(2026, 0);
-const HOUR = 60 * MINUTE;
 const REPORT = { isHealthy: true, isDrained: false };
 const WEB = { kind: 'service' as const, service: 'web', nodes: ['s1'] };
 const DB = {
@@ -59,7 +58,7 @@ const balancer = (
   state: { servers: [], services: [], requests: [], ...state },
 });
 const db = (state: SeenContainer['state'], more: Partial<SeenContainer> = {}) => ({
-  containers: new Map([['id', { state, hasExited: false, uptime: 1, ...more }]]),
+  containers: new Map([['id', { state, hasExited: false, uptime: 1, starts: 1, ...more }]]),
 });
 
 type Scene = Partial<Observation> & { readonly isQuiet?: boolean };
@@ -180,6 +179,13 @@ describe('a service', () => {
     );
   });
 
+  it('that crashes every twelve minutes has one crash loop', () => {
+    const at = (check: number) => ({
+      nodes: [web('s1', 'ready', { lastCrash: String(Math.floor(check / (12 * MINUTE))) })],
+    });
+    expect(new Timeline({ services: [WEB] }).pass(3 * HOUR, at)).toEqual(['firing crash-loop web']);
+  });
+
   it('in a crash loop is not also announced as down', () => {
     const crashing = (check: number) =>
       db(check < 8 && check % 2 ? 'responding' : 'stopped', { hasExited: check < 9 && check % 2 === 0 });
@@ -205,6 +211,7 @@ describe('a service', () => {
     [db('running'), db('stopped'), []],
     [db('responding'), db('running'), ['firing down db']],
     [db('responding'), db('stopped'), ['firing down db']],
+    [db('stopped', { starts: 3 }), db('stopped'), ['firing down db']],
     [db('running', { uptime: HOUR }), db('stopped'), ['firing down db']],
   ])('that may be a script has to keep doing what a server does (%#)', (first, later, messages) => {
     const app = new Timeline({ services: [{ ...DB, mayFinish: true }] });
@@ -294,9 +301,26 @@ describe('a backup', () => {
     },
   );
 
-  it('is overdue if its scheduler hangs, but not if it is paused', () => {
-    expect(timeline().pass(HOUR, scene({ nextAt: START }))).toEqual(['firing backup backup-db']);
-    expect(timeline().pass(HOUR, scene({ isPaused: true }))).toEqual([]);
+  it('is overdue if its scheduler hangs, until the late run has succeeded', () => {
+    const app = timeline();
+    const runs = [run('succeeded')];
+    expect(app.pass(10 * MINUTE, scene({ nextAt: START, runs, succeededAt: START }))).toEqual([
+      'firing backup backup-db',
+    ]);
+    expect(app.pass(MINUTE, scene({ runs: [run('running'), ...runs], succeededAt: START }))).toEqual([]);
+    expect(app.pass(MINUTE, scene({ runs, succeededAt: START + 660_000 }))).toEqual([
+      'resolved backup backup-db',
+    ]);
+  });
+
+  it('may be paused until its last success is a day old', () => {
+    const paused = (hours: number) => scene({ isPaused: true, succeededAt: START - hours * 3_600_000 });
+    expect(timeline().pass(HOUR, paused(20))).toEqual([]);
+    expect(timeline().pass(HOUR, paused(24))).toEqual(['firing backup backup-db']);
+  });
+
+  it.each(['b1', 'other'])('is not hidden by the node %s that sends no reports', (name) => {
+    expect(timeline().pass(10 * MINUTE, { nodes: [worker(name)] })).toEqual(['firing backup backup-db']);
   });
 
   it('keeps its age when its node is gone', () => {
@@ -319,6 +343,22 @@ it('a disk that hovers around the threshold has one problem, and a large one has
   expect(app.pass(HOUR, { disks: [disk(50, 1000)] })).toEqual([]);
   expect(app.pass(HOUR, (check) => ({ disks: [disk(check % 40 < 20 ? 9 : 11)] }))).toEqual(['firing disk']);
   expect(app.pass(MINUTE)).toEqual(['resolved disk']);
+});
+
+it('a disk that stays nearly full hides neither another host nor its own end', () => {
+  const app = new Timeline(HOSTS);
+  const scene = (own: number, other: number) => ({
+    disks: [disk(own)],
+    nodes: [balancer('renamed', {}, { disk: disk(own) }), balancer('ha2', {}, { disk: disk(other) })],
+  });
+  expect(app.pass(HOUR, scene(9, 50))).toEqual(['firing disk one']);
+  expect(app.pass(MINUTE, scene(9, 5))).toEqual(['firing disk two']);
+  expect(app.pass(MINUTE, scene(0.9, 0))).toEqual(['firing disk one']);
+});
+
+it('a balancer that accepts no clients is down', () => {
+  const nodes = [balancer('ha', { acceptsHeldPorts: false })];
+  expect(new Timeline({ balancers: [{ node: 'ha' }] }).pass(MINUTE, { nodes })).toEqual(['firing balancer']);
 });
 
 it('a lost host has one message, and resolves none of its problems', () => {

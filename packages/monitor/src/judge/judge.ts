@@ -10,7 +10,7 @@ import { judgeErrors } from './errors.ts';
 import { excused, type Findings, isFault } from './finding.ts';
 import { advance, type Notice, type Streaks } from './incidents.ts';
 import { classifyContainers, containerInstances, nodeInstances } from './instances.ts';
-import { judgeRuns, scheduleOf } from './runs.ts';
+import { judgeRuns, judgeSilence, scheduleOf } from './runs.ts';
 import { judgeService, wantedCount } from './services.ts';
 
 /** What a monitor remembers only while it runs. */
@@ -46,12 +46,10 @@ export function judge(
   const availability = [...judgeServices(state, seen, crashes), ...judgeBalancers(expected, seen, crashes)];
   const calmMs = nextCalm(memory.calmMs, state, availability, check);
   const findings: Findings = [
-    ['disk', judgeDisks(expected, seen)],
+    ...judgeDisks(state, seen),
     ...availability.map(([key, finding]) => [key, excused(finding, isQuiet)] as const),
     ...[...calmMs].map(([service, ms]) => [`errors:${service}`, judgeErrors(service, ms, seen)] as const),
-    ...ofKind(state, 'job', 'backup').map(
-      (job) => [`runs:${job.service}`, judgeRuns(job, lastBackup(state, job), seen)] as const,
-    ),
+    ...ofKind(state, 'job', 'backup').flatMap((job) => judgeJob(job, state, seen)),
     ...judgeCertificates(expected, seen),
   ];
   const { incidents, streaks, notices } = advance(state.incidents, memory.streaks, findings, seen.now);
@@ -113,8 +111,13 @@ function lastBackups(state: State, seen: Observation): State['backups'] {
   return withBackups(state.backups, times);
 }
 
-function lastBackup({ backups }: State, job: NodeService): number | undefined {
-  return backups.find(({ service }) => service === job.service)?.succeededAt;
+function judgeJob(job: NodeService, { backups, incidents }: State, seen: Observation): Findings {
+  const key = `runs:${job.service}`;
+  const succeededAt = backups.find(({ service }) => service === job.service)?.succeededAt;
+  return [
+    [key, judgeRuns(job, succeededAt, incidents.find((each) => each.key === key)?.since, seen)],
+    [`silence:${job.service}`, judgeSilence(job, succeededAt, seen)],
+  ];
 }
 
 function ofKind({ expected }: State, ...kinds: NodeService['kind'][]): NodeService[] {

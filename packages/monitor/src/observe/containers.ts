@@ -10,6 +10,8 @@ const PROBE_TIMEOUT_MS = 3_000;
 const CHECKS_PER_PROBE = 6;
 /** An image may expose a range. */
 const PORTS_MAX = 8;
+/** These take longer than the minute for which Docker may delay a restart. */
+const SAMPLES_AFTER_EXIT = 300;
 
 type Container = PlainService['containers'][number];
 
@@ -37,6 +39,9 @@ interface Watched {
   address: string | undefined;
   hasExited: boolean;
   uptime: number;
+  starts: number;
+  /** The lookups that have failed in a row. */
+  misses: number;
   /** The number of checks for which the last successful probe still counts. */
   validFor: number;
   /** The ports that are still worth a probe; undefined for all. */
@@ -56,8 +61,8 @@ export class ContainerWatch {
 
   /** Call this often between checks, because Docker can restart a container within a second. */
   async sample(): Promise<void> {
-    // Docker forwards unknown names to the host's resolver, so those of stopped containers wait for a check.
-    await this.#lookUp(this.#watched.filter(({ address }) => address));
+    // Docker forwards unknown names to the host's resolver, so those of containers that stay down wait for a check.
+    await this.#lookUp(this.#watched.filter(({ misses }) => misses < SAMPLES_AFTER_EXIT));
   }
 
   /** @param servers the IDs of the containers that have responded before */
@@ -67,15 +72,24 @@ export class ContainerWatch {
   ): Promise<Map<string, SeenContainer>> {
     this.#watched = containers.map((container) => {
       const known = this.#watched.find((each) => each.container.id === container.id);
-      return { address: undefined, hasExited: false, uptime: 0, validFor: 0, ...known, container };
+      return {
+        address: undefined,
+        hasExited: false,
+        uptime: 0,
+        starts: 0,
+        misses: 0,
+        validFor: 0,
+        ...known,
+        container,
+      };
     });
     const isKnown = await this.#lookUp(this.#watched);
     const seen = this.#watched.map(async (watched) => {
       if (watched.address) watched.uptime += 1;
-      const { hasExited, uptime, container } = watched;
+      const { hasExited, uptime, starts, container } = watched;
       watched.hasExited = false;
       const state = isKnown ? await this.#stateOf(watched, servers.includes(container.id)) : 'unknown';
-      return [container.id, { state, hasExited, uptime }] as const;
+      return [container.id, { state, hasExited, uptime, starts }] as const;
     });
     return new Map(await Promise.all(seen));
   }
@@ -89,6 +103,8 @@ export class ContainerWatch {
     for (const [index, watched] of all.entries()) {
       if (watched.address && !addresses[index])
         Object.assign(watched, { hasExited: true, validFor: 0, ports: undefined });
+      if (!watched.address && addresses[index]) watched.starts += 1;
+      watched.misses = addresses[index] ? 0 : watched.misses + 1;
       watched.address = addresses[index];
     }
     return true;

@@ -29,6 +29,7 @@ export const balancerState = v.object({
       steps: v.array(v.object({ requests: v.number(), failures: v.number() })),
     }),
   ),
+  acceptsHeldPorts: v.optional(v.boolean()),
   https: v.optional(v.object({ hosts: v.array(hostStatus) })),
 });
 
@@ -53,6 +54,8 @@ export interface SeenContainer {
   readonly hasExited: boolean;
   /** The number of checks at which it was running. */
   readonly uptime: number;
+  /** How often it was seen to start. */
+  readonly starts: number;
 }
 
 export interface Observation {
