@@ -16,6 +16,7 @@ export { missingPreviewData } from './preview/data.ts';
 export { placePreview, previewExpiry } from './preview/isolate.ts';
 export { withOwnNetworks } from './preview/networks.ts';
 export { type Preview, withPreview } from './preview/project.ts';
+export { withoutProductionKeys } from './preview/variables.ts';
 export { deployer, readProvenance } from './provenance.ts';
 export { allProblems, readApp } from './read-app.ts';
 export { deployRisks, rollbackRisks } from './risks/deploy.ts';

@@ -12,7 +12,7 @@ import { type ComposeFile, readComposeFile } from '../find-files.ts';
 import { readDocument } from '../read-app.ts';
 import { ownVariables, PREVIEW_ENV_FILE, placementProject, readEnvFile, unset } from './env-file.ts';
 import { previewUrl } from './routes.ts';
-import { hiddenVariables, placementVariables, serviceVariables } from './variables.ts';
+import { hiddenVariables, placeholders, placementVariables, serviceVariables } from './variables.ts';
 
 export interface Preview extends PreviewId {
   readonly project: Project;
@@ -63,7 +63,11 @@ async function openPreview(production: Project, id: PreviewId, override: string)
     })),
   ]);
   const placing = await placement.variables(placementVariables(documents));
-  const variables = { ...unset(hiddenVariables(documents, envFile?.text ?? '')), ...placing };
+  const variables = {
+    ...unset(hiddenVariables(documents, envFile?.text ?? '')),
+    ...placeholders(documents, envFile?.text ?? ''),
+    ...placing,
+  };
   const inherited = serviceVariables(documents, envFile?.text ?? '').filter(
     (name) => name in placing && !(name in ownVariables(id.name)),
   );

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { hiddenVariables, placementVariables, serviceVariables } from './variables.ts';
+import { hiddenVariables, placeholders, placementVariables, serviceVariables } from './variables.ts';
 
 it('inherits only the variables that place the app', () => {
   const document = {
@@ -43,4 +43,13 @@ it('hides a variable in every form in which a file can use it', () => {
 it('finds the variables that reach a service from outside the env file', () => {
   const web = { command: `serve $DOMAIN $MODE \${PREVIEW_HOST:-$ROUTE}`, 'x-rollcall': { route: '$ROUTE' } };
   expect(serviceVariables([{ services: { web } }], 'MODE=test')).toEqual(['DOMAIN']);
+});
+
+it('neither inherits nor requires the variables of backups and notifications', () => {
+  const document = {
+    'x-rollcall': { Backup: { password: '$PASSWORD', repository: '$PASSED' }, notify: { url: '$SHARED' } },
+    services: { web: { environment: ['SHARED'] } },
+  };
+  expect(placementVariables([document])).toEqual(['COMPOSE_PROFILES']);
+  expect(placeholders([document], 'OWN=$PASSED')).toEqual({ PASSWORD: 'unused' });
 });

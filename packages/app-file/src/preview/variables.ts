@@ -1,10 +1,30 @@
 /** Decides which of production's variables a preview sees. */
 import { EXTENSION, extensionOf } from '../file/extension.ts';
-import { type Mapping, mappingAt } from '../file/values.ts';
+import { isMapping, type Mapping, mappingAt } from '../file/values.ts';
 
 /** Compose, ssh and the builder need these themselves. */
 const TOOL_VARIABLE =
   /^(PATH|HOME|PWD|USER|TMPDIR|SSH_AUTH_SOCK|DOCKER_(HOST|CONTEXT|CONFIG|CERT_PATH|TLS|TLS_VERIFY)|XDG_\w+|(HTTPS?|NO)_PROXY)$/i;
+
+/** Removes the keys that a preview does not have, and whose values are secrets. */
+export function withoutProductionKeys(document: unknown): Mapping {
+  const entries = Object.entries(mappingAt(document)).map(([name, value]) => {
+    if (name.toLowerCase() !== EXTENSION || !isMapping(value)) return [name, value];
+    return [
+      name,
+      Object.fromEntries(Object.entries(value).filter(([key]) => !/^(backup|notify)$/i.test(key))),
+    ];
+  });
+  return Object.fromEntries(entries);
+}
+
+/** Compose still interpolates those keys, so each variable that only they use needs some value. */
+export function placeholders(documents: readonly Mapping[], envFile: string): Record<string, string> {
+  const needed = hiddenVariables(documents.map(withoutProductionKeys), envFile);
+  const hidden = hiddenVariables(documents, envFile).filter((name) => !needed.includes(name));
+  const unused = referencesIn(JSON.stringify(documents)).filter((name) => hidden.includes(name));
+  return Object.fromEntries(unused.map((name) => [name, 'unused']));
+}
 
 /**
  * The variables that decide where an app runs: those in its name, its routes and the balancers' public settings.
@@ -14,7 +34,7 @@ const TOOL_VARIABLE =
 export function placementVariables(documents: readonly Mapping[]): string[] {
   const values = documents.flatMap((document) => [
     document['name'],
-    extensionOf(document),
+    extensionOf(withoutProductionKeys(document)),
     ...Object.values(mappingAt(document['services'])).map((service) =>
       Object.entries(mappingAt(extensionOf(service))).filter(([key]) => key.toLowerCase() === 'route'),
     ),

@@ -20,6 +20,7 @@ import {
   readApp,
   readProvenance,
   withOwnNetworks,
+  withoutProductionKeys,
   withUsableBind,
 } from '@rollcall/app-file';
 import {
@@ -63,7 +64,7 @@ export async function deployFile(
     project,
     options.cluster,
     progress,
-    preview && withOwnNetworks,
+    preview && ((resolved) => withOwnNetworks(withoutProductionKeys(resolved))),
   );
   const checkout = await Checkout.read(project.directory);
   const provenance = await readProvenance(project, checkout);
