@@ -226,6 +226,7 @@ export {
   isBelow,
   isReadOnlyVolume,
   isRuntimeVolume,
+  isSystemPath,
   KEY_DIRECTORY,
   KEY_FILE,
   type Mount,

@@ -88,6 +88,23 @@ test('a deploy waits for a running dump before it stops the database', async () 
   expect(await app.rollcall('jobs backup-db --run')).toMatch(SUCCESS);
 });
 
+test('a stopped database does not get another image without --skip-backup', async () => {
+  await app.terminal.run(`docker stop ${await containerOf('db')}`);
+  const output = await deploy({ db: { image: await variant('next', 'ENV BUILD=3') } });
+  expect(output).toMatch(/db is not running, so it cannot be backed up.*--skip-backup.*exit 1\n$/s);
+  expect(await deploy()).toMatch(SUCCESS);
+});
+
+test('a preview has no backups, and does not need their variables', async () => {
+  const changes = {
+    backup: { repository: `\${REPOSITORY:?}` },
+    cluster: { notify: { url: `\${WEBHOOK:?}` } },
+  };
+  const plan = await deploy(changes, '--preview one --dry-run');
+  expect(plan).toMatch(/create +db.*exit 0\n$/s);
+  expect(plan).not.toMatch(/backup-db|monitor/);
+});
+
 test('turning backups off is a risk', async () => {
   expect(await deploy({ backup: { repository: '' }, cluster: { protect: true } })).toMatch(
     /! the backups of db stop.*exit 1\n$/s,

@@ -5,6 +5,7 @@ import {
   type Cluster,
   isBelow,
   isReadOnlyVolume,
+  isSystemPath,
   mountPath,
   PREVIEW_LABEL,
   serviceContainers,
@@ -16,8 +17,6 @@ import type { DataMount, PlacedMounts } from '../mounts/place.ts';
 
 /** These belong to no app. */
 const PUBLIC_PATH = /^\/(etc\/(localtime|timezone|ssl\/certs)|usr\/share\/zoneinfo)(\/|$)/;
-/** An empty directory is no substitute for these. */
-const SYSTEM_PATH = /^\/$|^\/(proc|sys|dev|run|var\/run)(\/|$)|\.sock$/;
 /** A path that only the server has is taken for a file by its name. */
 const FILE_NAME = /[^/]\.(json|db|sqlite3?|rdb|log|conf|cnf|ini|ya?ml|toml|txt|pem|crt|key)$|\.env$/i;
 
@@ -39,7 +38,7 @@ export function withOwnData({ app, data }: Pick<PlacedMounts, 'app' | 'data'>) {
   const originals = app.services.flatMap(mountsOf);
   const written = originals
     .flatMap(({ source, rest }) => (isPath(source) && !isReadOnlyVolume(rest) ? [mountPath(source)] : []))
-    .filter((path) => !SYSTEM_PATH.test(path))
+    .filter((path) => !isSystemPath(path))
     .sort((a, b) => a.length - b.length);
   const pairs = originals.map((original) => ({ original, own: substitute(original, written, app.name) }));
   const mounts = pairs.flatMap(({ own }) => own ?? []);

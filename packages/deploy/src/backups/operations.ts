@@ -6,7 +6,7 @@ import type { ExecConnection } from '@rollcall/docker';
 import type { DeployContext } from '../context.ts';
 import type { StepContext } from '../execute/step-context.ts';
 import { isDump } from '../model/built-in.ts';
-import type { FoundContainer } from '../model/container.ts';
+import { type FoundContainer, isLive } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
 import { BACKUP_PROGRAM } from '../model/own-images.ts';
 import { reportBackups } from '../monitor/client.ts';
@@ -80,9 +80,14 @@ export async function tryNewBackup(backup: Backup, context: StepContext): Promis
 export async function backUpOldImage(backup: Backup, context: StepContext): Promise<void> {
   const { service, kind } = backup.spec.backup;
   const old = runningWorkload(service, context);
-  if (!old)
-    throw new CliError('BACKUP_FAILED', `${service} has an unreadable label`, { advice: SKIP_ADVICE });
   const containers = serviceContainers(context);
+  if (!old || (isDump(kind) && !containersOf(old, containers).some(isLive))) {
+    throw new CliError(
+      'BACKUP_FAILED',
+      `${service} is not running, so it cannot be backed up before its image changes`,
+      { advice: SKIP_ADVICE },
+    );
+  }
   const spec = backupSpec(
     backup.spec,
     old.spec,

@@ -4,7 +4,7 @@ import { posix } from 'node:path';
 import { CONFIG_FILE, FILES_DIRECTORY, REPOSITORY_DIRECTORY, STATE_DIRECTORY } from '@rollcall/backup';
 import { type BackupEntry, isDump } from '../model/built-in.ts';
 import type { Environment, Spec } from '../model/container.ts';
-import { isBelow, isReadOnlyVolume, volumeSource } from '../model/mounts.ts';
+import { isBelow, isReadOnlyVolume, isSystemPath, volumeSource } from '../model/mounts.ts';
 import { BACKUP_IMAGE } from '../model/own-images.ts';
 import { NO_PORT } from '../model/service-variables.ts';
 
@@ -16,9 +16,8 @@ export const SERVER_HOST = 'host.docker.internal';
 
 export type BackupSpec = Spec & { readonly service: string; readonly backup: BackupEntry };
 
-/** These describe the host, and a socket would also give the backup node control of it. */
-const SYSTEM_PATH =
-  /^\/((dev|proc|sys|run|var\/run)(\/(?!media\/|desktop\/)|$)|etc\/(localtime|timezone)$|$)|^\/.*\.sock$/;
+/** These are often mounted without `:ro`, but a restore must not replace them. */
+const TIME_ZONE = /^\/etc\/(localtime|timezone)$/;
 
 const isRollcallVariable = (name: string) => name.startsWith('ROLLCALL_');
 
@@ -33,7 +32,7 @@ function pick<Value>(
 export function dataVolumes({ volumes = {} }: Pick<Spec, 'volumes'>): Environment {
   const entries = Object.entries(volumes).flatMap(([path, volume]) => {
     const source = volumeSource(volume);
-    return source === undefined || isReadOnlyVolume(volume) || SYSTEM_PATH.test(source)
+    return source === undefined || isReadOnlyVolume(volume) || isSystemPath(source) || TIME_ZONE.test(source)
       ? []
       : [[path, source]];
   });
@@ -108,14 +107,12 @@ function clientAccess(
   const { image, env, secrets = {}, volumes = {}, extras = {} } = target;
   const { mountedFiles, secretPermissions, workingDirectory } = extras;
   const files = Object.values(pick(env, (name) => name.endsWith('_FILE')));
-  const isNeeded = (path: string) => kind === 'custom' || files.some((file) => isBelow(`${file}/`, path));
+  const isNeeded = (path: string, source: string) =>
+    (kind === 'custom' && !isSystemPath(source)) || files.some((file) => isBelow(`${file}/`, path));
   const sources = Object.fromEntries(
     Object.entries(volumes).map(([path, each]) => [path, volumeSource(each) ?? '']),
   );
-  const needed = pick(
-    sources,
-    (path, source) => source !== '' && !source.endsWith('.sock') && isNeeded(path),
-  );
+  const needed = pick(sources, (path, source) => source !== '' && isNeeded(path, source));
   const mounts = mounted(needed, target, '', (path) => kind === 'custom' && path in dataVolumes(target));
 
   const host = others.find((each) => each.service === networkService(target)) ?? target;

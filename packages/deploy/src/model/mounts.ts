@@ -49,6 +49,11 @@ export function mountPath(path: string): string {
   return posix.resolve('/', path);
 }
 
+/** Whether a host path gives access to the host itself, instead of holding an app's files. */
+export function isSystemPath(path: string): boolean {
+  return /^\/$|^\/(proc|sys|dev|run(?!\/media\/)|var\/run)(\/|$)|\.sock$/.test(path);
+}
+
 export function isBelow(path: string, directory: string): boolean {
   return path.startsWith(`${directory}/`);
 }
