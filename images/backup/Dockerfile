@@ -7,10 +7,11 @@ RUN set -eu; \
 COPY --from=runtime /opt/rollcall/libexec/relocate /usr/local/sbin/
 WORKDIR /runtime/opt/rollcall
 RUN set -eu; \
-    mkdir bin; \
-    cp /usr/bin/restic /usr/bin/sqlite3 bin; \
-    cp /usr/bin/ssh bin/real-ssh; \
+    mkdir bin libexec; \
+    mkdir -m 1777 tmp; \
+    cp /usr/bin/restic /usr/bin/sqlite3 /usr/bin/ssh bin; \
     relocate libnss-wrapper openssh-client restic sqlite3; \
+    mv bin/restic bin/ssh libexec; \
     cp /usr/lib/*/libnss_wrapper.so lib
 # The runtime's patched C library and loader take precedence. The base image has Debian's loader instead, but this
 # image's /opt must also work when it is copied into a database's image.

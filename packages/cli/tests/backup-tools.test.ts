@@ -53,9 +53,8 @@ it.each([
 
   const env = { ROLLCALL_SCHEDULE: '* * * * * *' };
   const node = await stage.run({ ...options, env, healthCheck: { everySeconds: 1 } });
-  await until('a backup', () => node.logs(), {
-    accept: (text) => /Saved snapshot \w+ of db \(3 bytes/.test(text),
-  });
+  const logs = await until('a run', () => node.logs(), { accept: (text) => /Saved|failed|init:/.test(text) });
+  expect(logs).toMatch(/Saved snapshot \w+ of db \(3 bytes/);
   await until('the node to be healthy', async () => (await node.health()) === 'healthy');
   expect(await node.stop()).toBe(0);
 });
