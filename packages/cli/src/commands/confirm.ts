@@ -53,8 +53,9 @@ export async function confirm(risks: readonly Risk[], guard: Guard, host: Prompt
     host.progress.print(isShown ? '' : risksText(risks, createPaint(host.stderr)));
     return await prompt(risks, cluster, terminal, host);
   }
-  if (isProtected && !yes) {
-    throw new CliError('NOT_CONFIRMED', `${cluster.name} is protected, and these steps need confirmation`, {
+  if (!yes && (isProtected || risks.some(({ needsConsent }) => needsConsent))) {
+    const reason = isProtected ? `${cluster.name} is protected, and ` : '';
+    throw new CliError('NOT_CONFIRMED', `${reason}these steps need confirmation`, {
       advice: [
         ...risks.map(({ text }) => `  ${text}`),
         'Nothing was changed. If you intend them, run the command on a terminal, or pass --yes.',

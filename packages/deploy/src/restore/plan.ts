@@ -1,23 +1,19 @@
 /** The steps of a restore. See docs/internals/restore.md. */
+import type { SwapReport } from '@rollcall/backup';
 import { runBackupProgram } from '../backups/program.ts';
-import { isRecoverable, runSteps } from '../execute/execute.ts';
 import { finishJobs } from '../execute/job.ts';
 import type { StepContext } from '../execute/step-context.ts';
-import { all } from '../model/async.ts';
-import { isNamedWorker } from '../model/endpoints.ts';
-import { CliError, Interruption } from '../model/errors.ts';
-import { msg, suggest } from '../model/message.ts';
-import { HOLDER_LABEL, oneOffContainers } from '../model/one-off.ts';
 import { hasSchedule } from '../model/schedule.ts';
 import { type Change, otherChange } from '../plan/changes.ts';
 import type { DesiredApp } from '../plan/desired.ts';
 import type { Placement } from '../plan/scheduler.ts';
 import { call, type Operation, type Step } from '../plan/steps.ts';
 import { type Risk, riskyChanges } from '../risks/risk.ts';
-import { markerName, markRestore, type RestoreRecord, removeScratch, SCRATCH_LABEL } from './record.ts';
+import { markRestore, type RestoreRecord, removeScratch, SCRATCH_LABEL } from './record.ts';
+import { commit, discard, goBack, goBackUnlessServing, resume, tolerating, undoneBy } from './settle.ts';
 import { holdsDump, type RestoreTarget, stage, withNewData } from './stage.ts';
 import { createKept, runSwap, type StagedPart, stagedFromKept } from './swap.ts';
-import { rejectOtherWriters, startWriters, stopWriters, type WriterWorkload } from './writers.ts';
+import { isRouted, rejectOtherWriters, startWriters, stopWriters, type WriterWorkload } from './writers.ts';
 
 export interface DesiredRestore {
   /** `check` stops before anything changes. `fill` is for a server on which the data is not in use yet. */
@@ -45,7 +41,7 @@ export function restoreRisks({ record, targets }: DesiredRestore): Risk[] {
     ...targets.flatMap(({ snapshot }) =>
       snapshot.isEmpty ? `The snapshot of ${snapshot.service} is empty` : [],
     ),
-  ]);
+  ]).map((risk) => ({ ...risk, needsConsent: true }));
 }
 
 export function restoringApp(restore: DesiredRestore): DesiredApp {
@@ -57,9 +53,7 @@ export function planRestore(restore: DesiredRestore, placement: Placement): Step
   // A run may be long, so jobs stop while the site is up. They start last, so that rejected data is never backed up.
   const jobs = writers.filter(({ spec }) => hasSchedule(spec));
   const servers = writers.filter((each) => !jobs.includes(each));
-  const holds = servers
-    .filter(({ role, spec }) => role === 'backend' && !isNamedWorker(spec))
-    .map(({ service }) => service);
+  const holds = servers.filter(isRouted).map(({ service }) => service);
   if (mode === 'resume') {
     const changes = [otherChange('finish', 'an interrupted restore', ...record.services)];
     return [
@@ -68,7 +62,7 @@ export function planRestore(restore: DesiredRestore, placement: Placement): Step
   }
 
   let parts: StagedPart[] = [];
-  let hasKept = true;
+  let swapped: SwapReport | undefined;
   const staging: Step = {
     changes: changesOf(restore),
     operations: [
@@ -82,7 +76,10 @@ export function planRestore(restore: DesiredRestore, placement: Placement): Step
   };
   if (mode === 'check') return [{ ...staging, cleanup: [call('remove scratch', discard)] }];
 
-  const undone = undoneBy((context) => goBack(restore, placement, context), 'the old data is in place');
+  const undone = undoneBy(
+    (context) => (swapped ? goBackUnlessServing : goBack)(restore, placement, context),
+    'the old data is in place',
+  );
   const swap = call('swap', async (context) => {
     // The app's other services may mount other subpaths of a volume.
     rejectOtherWriters(
@@ -94,7 +91,7 @@ export function planRestore(restore: DesiredRestore, placement: Placement): Step
     );
     await createKept(record, context);
     context.progress.waiting('the data to be replaced');
-    ({ hasKept } = await runSwap('apply', { parts, kept: record.kept }, context));
+    swapped = await runSwap('apply', { parts, kept: record.kept }, context);
     await removeScratch(context);
   });
   const guard = (operations: Operation[], isRequired: boolean) =>
@@ -127,7 +124,7 @@ export function planRestore(restore: DesiredRestore, placement: Placement): Step
           ]),
         ),
         ...startWriters(jobs, record.migrates, placement, tolerating),
-        call('commit', (context) => commit(record, hasKept, context)),
+        call('commit', (context) => commit(record, swapped?.hasKept !== false, context)),
       ],
     },
   ];
@@ -172,97 +169,4 @@ async function stageAll(
   }
   const dumped = targets.flatMap(({ snapshot }) => (holdsDump(snapshot) ? snapshot.service : []));
   return await withNewData(staged, dumped, context);
-}
-
-/** New data that is complete stays, because services may have written to it since the interruption. */
-async function resume(restore: DesiredRestore, placement: Placement, context: StepContext): Promise<void> {
-  const { record, writers } = restore;
-  const { phase, hasKept } = await haltSwap(record, context);
-  if (phase !== 'replaced') {
-    await goBack(restore, placement, context);
-    return context.progress.note('the interrupted restore was canceled; the old data is in place');
-  }
-  await finishJobs({ ...context, ...(await context.read()) });
-  await runSteps([{ operations: startWriters(writers, record.migrates, placement, tolerating) }], context);
-  context.progress.note('the interrupted restore was completed');
-  await commit(record, hasKept, context);
-}
-
-async function goBack(
-  { record, writers }: DesiredRestore,
-  placement: Placement,
-  context: StepContext,
-): Promise<void> {
-  const { name, engine, progress } = context;
-  const { phase } = await haltSwap(record, context);
-  if (phase !== 'keeping' && phase !== 'reverted') {
-    // A migration of the rejected data must not continue on the old data.
-    const hooks = oneOffContainers(name, (await context.read()).all).filter(
-      ({ labels }) => !(HOLDER_LABEL in labels),
-    );
-    await all(hooks, ({ id }) => engine.remove(id));
-    await runSteps([{ operations: stopWriters(writers, placement) }], context);
-    progress.waiting('the old data to be put back');
-    await runSwap('revert', record, context).catch((error: unknown) => {
-      if (!(error instanceof CliError)) throw error;
-      throw error.withAdvice(
-        msg`The volume ${record.kept} has all of it. Fix the cause, and run ${suggest('restore --resume')}.`,
-      );
-    });
-  }
-  // The services may need the space.
-  await engine.removeVolume(record.kept);
-  await runSteps([{ operations: startWriters(writers, false, placement, tolerating) }], context);
-  await discard(context);
-}
-
-/** Removes the scratch containers and volumes, and reads how far the swap has come. */
-async function haltSwap(record: RestoreRecord, context: StepContext) {
-  await removeScratch(context);
-  const hasBegun = await context.engine.volumes.exists(record.kept);
-  return hasBegun
-    ? await runSwap('status', record, context)
-    : ({ phase: 'keeping', hasKept: false } as const);
-}
-
-async function discard(context: StepContext): Promise<void> {
-  await removeScratch(context);
-  await context.engine.remove(markerName(context.name));
-}
-
-async function commit({ kept }: RestoreRecord, hasKept: boolean, context: StepContext): Promise<void> {
-  await discard(context);
-  if (hasKept) context.progress.note(`the replaced data is kept in the volume ${kept}`);
-  else await context.engine.removeVolume(kept);
-}
-
-/** Runs `undo` after a failure or Ctrl-C. Only the loss of the lock aborts it. */
-function undoneBy(
-  undo: (context: StepContext) => Promise<void>,
-  outcome: string,
-): Pick<Step, 'rollback' | 'onInterrupt'> {
-  const operations = [
-    call('undo', async ({ signal, ...context }) => {
-      const lost = new AbortController();
-      signal.addEventListener('abort', () => signal.reason instanceof CliError && lost.abort(signal.reason));
-      if (signal.reason instanceof CliError) throw signal.reason;
-      if (signal.aborted) context.progress.note('interrupted; canceling the restore');
-      await undo({ ...context, signal: lost.signal });
-      if (signal.aborted) throw new Interruption(outcome);
-    }),
-  ];
-  return {
-    rollback: { operations, outcome: `The restore was canceled, and ${outcome}.` },
-    onInterrupt: operations,
-  };
-}
-
-/** A service that does not start must not keep the others stopped, or block the commands that could repair it. */
-function tolerating(operations: Operation[]): Operation[] {
-  const run = (context: StepContext) =>
-    runSteps([{ operations }], context).catch((error: unknown) => {
-      if (!isRecoverable(error)) throw error;
-      context.progress.warn(msg`${error.message}. See ${suggest('ps')}.`);
-    });
-  return [call('try', run)];
 }

@@ -4,6 +4,7 @@ import { retire } from '../execute/displace.ts';
 import { runHook, untilCompleted } from '../execute/job.ts';
 import { all } from '../model/async.ts';
 import type { Spec } from '../model/container.ts';
+import { isNamedWorker } from '../model/endpoints.ts';
 import { CliError } from '../model/errors.ts';
 import { restartPolicyOf } from '../model/extra-settings.ts';
 import { isBelow } from '../model/mounts.ts';
@@ -16,6 +17,8 @@ import { locationOf, locationsOf, overlaps } from './parts.ts';
 import type { Part, Writer } from './record.ts';
 
 export type WriterWorkload = Workload & Omit<Writer, 'dependsOn'>;
+
+export const isRouted = ({ role, spec }: Workload) => role === 'backend' && !isNamedWorker(spec);
 
 /**
  * Selects the restored services, their dependents, and the services that mount their data.
@@ -156,6 +159,10 @@ function inStages(
   return stages.flatMap((stage): Operation[] => {
     if ('hookOf' in stage) return hook ? writers.filter((each) => each === stage.hookOf).flatMap(hook) : [];
     const members = writers.filter((each) => stage.workloads.includes(each));
-    return [{ do: 'together', branches: members.map((each) => [{ operations: act(each) }]) }];
+    // Clients come last, because there is no automatic way back once they have written.
+    return [members.filter((each) => !isRouted(each)), members.filter(isRouted)].map((group) => ({
+      do: 'together',
+      branches: group.map((each) => [{ operations: act(each) }]),
+    }));
   });
 }
