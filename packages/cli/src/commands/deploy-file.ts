@@ -33,7 +33,6 @@ import {
   readPreviews,
   recordPreview,
   requireKind,
-  riskyChanges,
   serviceContainers,
   withData,
 } from '@rollcall/deploy';
@@ -139,7 +138,7 @@ export async function deployFile(
       risks: async (plan) => [
         ...(await deployRisks(loaded, plan, images, state, options)),
         ...data.risks,
-        ...riskyChanges(decision.risks),
+        ...decision.risks,
       ],
     };
   };

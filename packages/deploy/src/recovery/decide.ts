@@ -6,6 +6,7 @@ import { msg, suggest } from '../model/message.ts';
 import { snapshotFor, snapshotsById } from '../restore/choose.ts';
 import { snapshotText } from '../restore/plan.ts';
 import { mountName } from '../risks/data.ts';
+import { type Risk, riskyChanges } from '../risks/risk.ts';
 import type { Presence } from './presence.ts';
 
 export interface Situation extends Result<'list'> {
@@ -34,7 +35,7 @@ export interface Decision {
   readonly fills?: readonly Fill[];
   /** These services begin a new history, next to the snapshots that they have. */
   readonly restarts: readonly string[];
-  readonly risks: readonly string[];
+  readonly risks: readonly Risk[];
   readonly warnings: readonly string[];
 }
 
@@ -81,7 +82,7 @@ export function decideDeploy(situation: Situation): Decision {
       (other) => `${service} starts empty, but the backups have ${other}, which may be its former name`,
     ),
   );
-  return { restarts: namesOf(saved), risks, warnings: [] };
+  return { restarts: namesOf(saved), risks: riskyChanges(risks), warnings: [] };
 }
 
 /** @throws CliError `BACKUP_ABSENT`, `SERVICE_UNKNOWN`, `USAGE`, `VOLUME_IN_USE` */
@@ -122,11 +123,12 @@ export function decideRecovery(request: RecoveryRequest, situation: Situation): 
   const keeping = kept.map(
     ({ service }) => `${service} is not restored, and keeps the data that it has on this server`,
   );
+  const risks = [...fills.flatMap((each) => fillRisks(each, situation)), ...(isResumed ? [] : keeping)];
   const skipped = hasRelease ? [] : unclaimed(situation);
   return {
     fills,
     restarts: namesOf(others.filter(({ state }) => state !== 'present')),
-    risks: [...fills.flatMap((each) => fillRisks(each, situation)), ...(isResumed ? [] : keeping)],
+    risks: riskyChanges(risks).map((risk) => ({ ...risk, needsConsent: true })),
     warnings: [
       ...(isResumed ? keeping : []),
       ...skipped.map(

@@ -84,7 +84,11 @@ async function deploy(given: Case) {
       history: { app: { recovering }, current: hasRelease ? {} : undefined },
     } as unknown as Deployed,
   );
-  return { ...decision, fills: fills.map((each) => each.snapshot.id) };
+  return {
+    ...decision,
+    risks: decision.risks.map(({ text }) => text),
+    fills: fills.map((each) => each.snapshot.id),
+  };
 }
 
 const restore = (given: Case, services: string[] = [], ids: string[] = []) =>
