@@ -22,9 +22,9 @@ export class GuestbookClient {
     this.#host = host;
   }
 
-  async read(): Promise<{ title: string; entries: string[]; issuer: string }> {
-    const { body, issuer } = await this.#send('GET');
-    return { ...JSON.parse(body), issuer };
+  async read(): Promise<{ title: string; entries: string[]; issuer: string; fingerprint: string }> {
+    const { body, issuer, fingerprint } = await this.#send('GET');
+    return { ...JSON.parse(body), issuer, fingerprint };
   }
 
   start(): void {
@@ -55,7 +55,10 @@ export class GuestbookClient {
   }
 
   /** The test CA's root is new for each run, so the certificate is identified by its issuer instead. */
-  #send(method: string, body?: string): Promise<{ status: number; body: string; issuer: string }> {
+  #send(
+    method: string,
+    body?: string,
+  ): Promise<{ status: number; body: string; issuer: string; fingerprint: string }> {
     const headers = { host: this.#host, 'content-type': 'application/x-www-form-urlencoded' };
     const options = { host: '127.0.0.1', port: this.#port, servername: this.#host, method, headers };
     return new Promise((resolve, reject) => {
@@ -63,9 +66,15 @@ export class GuestbookClient {
       const outgoing = request(
         { ...options, agent: false, rejectUnauthorized: false, signal },
         (response) => {
-          const issuer = String((response.socket as TLSSocket).getPeerCertificate().issuer.CN);
+          const { issuer, fingerprint } = (response.socket as TLSSocket).getPeerCertificate();
           text(response).then(
-            (all) => resolve({ status: response.statusCode ?? 0, body: all, issuer }),
+            (all) =>
+              resolve({
+                status: response.statusCode ?? 0,
+                body: all,
+                issuer: String(issuer.CN),
+                fingerprint,
+              }),
             reject,
           );
         },

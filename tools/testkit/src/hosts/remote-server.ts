@@ -73,6 +73,12 @@ export class RemoteServer {
     await this.#ssh.followRestart();
   }
 
+  /** Cuts the power for good. Without a `dataDirectory`, nothing of its engine remains. */
+  async destroy(): Promise<void> {
+    await this.#engine.container.kill();
+    await this.#engine.container.waitForExit();
+  }
+
   /** Breaks every SSH connection. */
   async disconnectAll(): Promise<void> {
     await this.#ssh.disconnectAll();
