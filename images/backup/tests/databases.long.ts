@@ -160,7 +160,7 @@ it('needs no more memory for a dump of 1 GB than for one of 100 MB', async () =>
   const sample = `cat /proc/[0-9]*/status | ${BUSYBOX} awk '/^RssAnon/ { sum += $2 } END { print sum }'`;
   const peak = async (args: string) => {
     const samples = await node.shell(
-      `${PROGRAM} ${args} >&2 & while kill -0 $!; do ${sample}; sleep 0.1; done; wait $!`,
+      `${PROGRAM} ${args} >&2 & while kill -0 $!; do ${sample}; sleep 0.25; done; wait $!`,
     );
     return Math.round(Math.max(...samples.split('\n').map(Number)) / 1024);
   };

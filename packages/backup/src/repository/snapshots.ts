@@ -64,7 +64,7 @@ export async function listSnapshots(
   const { stdout } = await restic.run(args, OPENING).catch(async (error) => {
     if (!(error instanceof NoResponse)) throw error;
     // A repository that responds may take longer for thousands of snapshots.
-    await restic.run(['cat', 'config', '--no-lock'], OPENING);
+    await restic.run(['cat', 'config', '--no-lock'], { ...OPENING, timeoutMs: 40_000 });
     return restic.run(args);
   });
   return parseSnapshots(stdout);
