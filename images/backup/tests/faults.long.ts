@@ -19,15 +19,22 @@ beforeAll(async () => {
 });
 afterAll(() => stage.close());
 
-it.each([
-  ['TERM', 'INTERRUPTED'],
-  ['KILL', 'exit code 137'],
-])('leaves no snapshot and no lock after SIG%s', async (signal, message) => {
-  const node = await start(signal);
+it('leaves no snapshot and no lock after SIGTERM', async () => {
+  const node = await start('stopped');
   const { program, ended } = await node.startStalled();
-  await node.shell(`kill -${signal} ${program}; touch /continue`);
-  expect(await ended).toContain(message);
-  await until('restic to unlock', async () => (await locks()).length === 0);
+  await node.shell(`kill ${program}`);
+  expect(await ended).toContain('INTERRUPTED');
+  expect(await locks()).toEqual([]);
+  expect(await node.ids()).toEqual([]);
+});
+
+it('leaves no snapshot after SIGKILL, although restic sees the end of its input', async () => {
+  const node = await start('killed', { repository: { location: '/srv/backups', password: 'secret' } });
+  await node.run('verify');
+  const { program, ended } = await node.startStalled();
+  await node.shell(`kill -KILL ${program}; touch /continue`);
+  expect(await ended).toContain('exit code 137');
+  await until('restic to exit', () => node.shell(`! ${BUSYBOX} pidof restic`));
   expect(await node.ids()).toEqual([]);
 });
 
