@@ -38,3 +38,9 @@ test.for([
   const image = { volumes: ['/var/lib/postgresql/data'], variables: {} };
   expect(databaseMounts({ spec, mounts: [mountOf(path, source)] }, image)).toHaveLength(Number(isData));
 });
+
+test('a data directory with a configuration file is data, even if the image is unknown', () => {
+  const spec = { image: 'redis', env: {}, command: ['redis-server', '/data/redis.conf'] };
+  const mounts = [mountOf('/data', '/srv/cache'), mountOf('/data/redis.conf', '/srv/redis.conf')];
+  expect(databaseMounts({ spec, mounts }, { volumes: [], variables: {} })).toEqual([mounts[0]]);
+});

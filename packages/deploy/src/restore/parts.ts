@@ -66,6 +66,8 @@ export function databaseMounts(
   );
   return mounts.filter(({ type, path, isWritable }) => {
     if (!isWritable) return false;
+    // The image may not be known yet, and a data directory may also hold a configuration file.
+    if (image.volumes.length === 0 && /\/data$|^\/var\/lib\/[^/.]+$/.test(path)) return true;
     if (image.volumes.some((each) => overlaps(each, path))) return true;
     const named = words.filter((word) => word === path || isBelow(word, path));
     if (/\/etc\/|initdb\.d|^\/run\/secrets/.test(path)) return false;
