@@ -12,8 +12,8 @@ export { BackupFailure, listSnapshots, openRepository } from './backups/program.
 export {
   BACKUP_SECRET,
   backupSpec,
+  databaseSource,
   dataVolumes,
-  networkService,
   repositorySpec,
   SERVER_HOST,
 } from './backups/spec.ts';

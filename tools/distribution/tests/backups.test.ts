@@ -37,7 +37,7 @@ test('a wrong password is rejected before anything changes', async () => {
 
 test('an ordinary deploy involves neither the backup nodes nor the repository', async () => {
   const plan = await app.deploy({ web: { environment: { VERSION: 2 } } }, '--dry-run');
-  expect(plan).toMatch(/:\n +replace +web [^\n]*\nexit 0\n$/);
+  expect(plan.match(/^ {2}.*/gm)).toEqual(['  replace  web  1 node; environment: VERSION']);
 });
 
 test('the snapshots outlive the app and its volumes', async () => {

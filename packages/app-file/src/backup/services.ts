@@ -11,7 +11,7 @@ import {
   backupSpec,
   builtInName,
   CERTIFICATE_STORE,
-  networkService,
+  databaseSource,
   repositorySpec,
   SERVER_HOST,
   type SecretTexts,
@@ -111,12 +111,7 @@ function repositoryRoute({ location }: RepositoryConfig): Pick<Spec, 'volumes' |
 }
 
 function namedSource(kind: Exclude<Source['kind'], 'custom'>, target: Spec): Source {
-  if (kind === 'volumes' || kind === 'sqlite') return { kind };
-  const options = (target.command ?? [])
-    .join(' ')
-    .matchAll(/(?:^| )(?:-[pP] ?|--port[= ]|-c ?port=)(\d+)(?= |$)/g);
-  const port = [...options].at(-1)?.[1];
-  return { kind, host: networkService(target), ...(port && { port: Number(port) }) };
+  return kind === 'volumes' || kind === 'sqlite' ? { kind } : databaseSource(kind, target);
 }
 
 async function readRepository(keys: BackupKeys, project: Files): Promise<RepositoryConfig> {

@@ -59,6 +59,15 @@ it.each([
   expect(text.includes('Set x-rollcall.check')).toBe(isRecommended);
 });
 
+it('suggests backups for a database on a server', async () => {
+  await write(
+    'compose.yaml',
+    'services: { web: { image: shop, ports: [80:8000] }, db: { image: postgres:18 } }',
+  );
+  expect((await init()).text).not.toContain('backup');
+  expect((await init('--host', 'deploy@example.com')).text).toContain('services: { db: postgres }');
+});
+
 const BEFORE = `# The shop
 x-app: &app
     build: .

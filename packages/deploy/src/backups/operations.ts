@@ -1,7 +1,7 @@
 /** The operations that backups add to a plan. */
 
 import { isDeepStrictEqual } from 'node:util';
-import { CONFIG_FILE, type Snapshot } from '@rollcall/backup';
+import { type BackupConfig, CONFIG_FILE, type Snapshot } from '@rollcall/backup';
 import type { ExecConnection } from '@rollcall/docker';
 import type { DeployContext } from '../context.ts';
 import type { StepContext } from '../execute/step-context.ts';
@@ -14,7 +14,7 @@ import { containersOf, serviceContainers } from '../plan/workload.ts';
 import { runningImageId } from '../releases/running-image.ts';
 import { type Backup, runningWorkload } from './deployed.ts';
 import { BackupFailure, openRepository, runBackupProgram } from './program.ts';
-import { BACKUP_SECRET, type BackupSpec, backupSpec } from './spec.ts';
+import { BACKUP_SECRET, type BackupSpec, backupSpec, databaseSource } from './spec.ts';
 
 const FOR_DEPLOY = ['--reason', 'deploy'];
 const SKIP_ADVICE = 'To deploy without this backup, add --skip-backup.';
@@ -51,12 +51,18 @@ export async function verifyRepository(backup: Backup, context: StepContext): Pr
   );
 }
 
+const configVersion = ({ secrets }: BackupSpec) => secrets?.[BACKUP_SECRET] ?? '';
+
+function configOf(spec: BackupSpec, secrets: DeployContext['secrets']): BackupConfig {
+  return JSON.parse(String(secrets.get(configVersion(spec))));
+}
+
 async function hasSameRepository(
   { spec }: Backup,
   nodes: readonly FoundContainer[],
   { engine, secrets }: DeployContext,
 ): Promise<boolean> {
-  const wanted = JSON.parse(String(secrets.get(spec.secrets?.[BACKUP_SECRET] ?? ''))).repository;
+  const wanted = configOf(spec, secrets).repository;
   for (const { id } of nodes.filter((each) => each.spec?.backup)) {
     const config = await engine.readFile(id, CONFIG_FILE);
     if (config && isDeepStrictEqual(JSON.parse(config).repository, wanted)) return true;
@@ -76,7 +82,7 @@ export async function tryNewBackup(backup: Backup, context: StepContext): Promis
   }
 }
 
-/** Backs up a service with the client, login and volumes that it has before the deploy. */
+/** Backs up a service with the client, address, login and volumes that it has before the deploy. */
 export async function backUpOldImage(backup: Backup, context: StepContext): Promise<void> {
   const { service, kind } = backup.spec.backup;
   const old = runningWorkload(service, context);
@@ -106,8 +112,11 @@ export async function backUpOldImage(backup: Backup, context: StepContext): Prom
       imageId: undefined,
     });
   };
+  const config = configOf(spec, context.secrets);
+  if (kind === 'postgres' || kind === 'mysql') config.source = databaseSource(kind, old.spec);
+  const secrets = new Map(context.secrets).set(configVersion(spec), Buffer.from(JSON.stringify(config)));
   await resolve()
-    .then((imageId) => takeBackup({ spec, imageId }, FOR_DEPLOY, context))
+    .then((imageId) => takeBackup({ spec, imageId }, FOR_DEPLOY, { ...context, secrets }))
     .catch(advising(`${service} keeps its image. ${SKIP_ADVICE}`));
 }
 

@@ -1,7 +1,13 @@
 /** Derives the spec of a backup node from that of the service whose data it saves. */
 import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
-import { CONFIG_FILE, FILES_DIRECTORY, REPOSITORY_DIRECTORY, STATE_DIRECTORY } from '@rollcall/backup';
+import {
+  CONFIG_FILE,
+  FILES_DIRECTORY,
+  REPOSITORY_DIRECTORY,
+  type Source,
+  STATE_DIRECTORY,
+} from '@rollcall/backup';
 import { type BackupEntry, isDump } from '../model/built-in.ts';
 import type { Environment, Spec } from '../model/container.ts';
 import { isBelow, isReadOnlyVolume, isSystemPath, volumeSource } from '../model/mounts.ts';
@@ -19,7 +25,7 @@ export type BackupSpec = Spec & { readonly service: string; readonly backup: Bac
 /** These are often mounted without `:ro`, but a restore must not replace them. */
 const TIME_ZONE = /^\/etc\/(localtime|timezone)$/;
 
-const isRollcallVariable = (name: string) => name.startsWith('ROLLCALL_');
+const isRollcallVariable = (name: string) => /^(X_)?ROLLCALL_/.test(name);
 
 function pick<Value>(
   all: Readonly<Record<string, Value>> = {},
@@ -141,8 +147,15 @@ function clientAccess(
   };
 }
 
+/** Without a port in the database's command, its client finds the port as the server does. */
+export function databaseSource(kind: 'postgres' | 'mysql', target: Spec): Source {
+  const command = (target.command ?? []).join(' ');
+  const port = [...command.matchAll(/(?:^| )(?:-[pP] ?|--port[= ]|-c ?port=)(\d+)(?= |$)/g)].at(-1)?.[1];
+  return { kind, host: networkService(target), ...(port && { port: Number(port) }) };
+}
+
 /** The name by which a service is reached. It is that of another with `network_mode: service:NAME`. */
-export function networkService({ service = '', extras }: Pick<Spec, 'service' | 'extras'>): string {
+function networkService({ service = '', extras }: Pick<Spec, 'service' | 'extras'>): string {
   return /^service:(.+)/.exec(String(extras?.hostConfig?.['NetworkMode']))?.[1] ?? service;
 }
 
