@@ -16,10 +16,10 @@ import { removeCopies, surveySqlite } from './sources/sqlite.ts';
 /** This covers a database that is restarting. */
 const CONNECT_WAIT_MS = 15_000;
 const MAX_CACHE_BYTES = 256 * 2 ** 20;
-/** A scheduled backup outlasts an abandoned lock, which expires after 30 minutes. For any other, someone is waiting. */
-const LOCK_WAITS_MS = {
-  scheduled: { save: 35 * 60_000, retention: 30 * 60_000 },
-  other: { save: 5 * 60_000, retention: 0 },
+/** A scheduled backup outlasts a busy host, and the 30 minutes of an abandoned lock. For any other, someone is waiting. */
+const WAITS_MS = {
+  scheduled: { response: 120_000, save: 35 * 60_000, retention: 30 * 60_000 },
+  other: { response: 40_000, save: 5 * 60_000, retention: 0 },
 };
 
 interface Request {
@@ -47,7 +47,9 @@ async function backUpAlone(
 ): Promise<Result<'backup'>> {
   const { app, service, source } = config;
   const identity = await ownIdentity();
-  const earlier = (await listSnapshots(restic, app)).filter((each) => each.service === service);
+  const waits = WAITS_MS[reason === 'scheduled' ? reason : 'other'];
+  const all = await listSnapshots(restic, app, { timeoutMs: waits.response });
+  const earlier = all.filter((each) => each.service === service);
   const [latest] = earlier;
   if (latest && !force) checkOrigin(identity, latest);
   const { content, warnings, save } = await openSource(config, signal);
@@ -60,7 +62,6 @@ async function backUpAlone(
   const args = [`--host=${app}`, `--tag=${tagsOf(description).join()}`];
   // restic would choose the parent by its paths, which all services share.
   args.push(latest?.origin === origin ? `--parent=${latest.id}` : '--force');
-  const waits = LOCK_WAITS_MS[reason === 'scheduled' ? reason : 'other'];
   const saved = await save({ restic, args, lockWaitMs: waits.save });
   const snapshot = { ...description, ...saved, isEmpty: content === 'none' };
   const more = await applyRetention(restic, config, snapshot, earlier, waits.retention);

@@ -58,13 +58,13 @@ export function parseSnapshots(json: string): StoredSnapshot[] {
 export async function listSnapshots(
   restic: Restic,
   app: string,
-  { lock = false } = {},
+  { lock = false, timeoutMs = 40_000 } = {},
 ): Promise<StoredSnapshot[]> {
   const args = ['snapshots', `--host=${app}`, `--no-lock=${!lock}`];
   const { stdout } = await restic.run(args, OPENING).catch(async (error) => {
     if (!(error instanceof NoResponse)) throw error;
     // A repository that responds may take longer for thousands of snapshots.
-    await restic.run(['cat', 'config', '--no-lock'], { ...OPENING, timeoutMs: 40_000 });
+    await restic.run(['cat', 'config', '--no-lock'], { ...OPENING, timeoutMs });
     return restic.run(args);
   });
   return parseSnapshots(stdout);
