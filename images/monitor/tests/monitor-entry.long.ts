@@ -29,7 +29,12 @@ beforeAll(async () => {
   binds = [`${await cluster.stage.memoryVolume('ports')}:${SOCKETS}`];
   portHolder = await startPart([`${BIN}/hold-port`, '7848', `${SOCKETS}/0.0.0.0:80`]);
   nameHolder = await startPart([`${BIN}/hold-port`, '--name', `${SOCKETS}/name.web`]);
-  const env = { ROLLCALL_HELD_PORTS: '7880=0.0.0.0:80', ROLLCALL_SERVICE_NAMES: 'on', ROLLCALL_HTTPS: 'on' };
+  const env = {
+    ROLLCALL_HELD_PORTS: '7880=0.0.0.0:80',
+    ROLLCALL_SERVICE_NAMES: 'on',
+    ROLLCALL_PUBLISHED_PORTS: '7880',
+    ROLLCALL_HTTPS: 'on',
+  };
   [ha] = await Promise.all([
     cluster.balancer('ha', { binds, env }),
     cluster.web('s1', { env: { ROLLCALL_ROUTE: 'shop.localhost' } }),
