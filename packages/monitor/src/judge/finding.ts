@@ -4,7 +4,7 @@ export const HOUR = 60 * MINUTE;
 /** Longer than a restart takes. */
 export const OUTAGE_DELAY = 4;
 /** For a fault that a running command or another problem explains. */
-export const EXCUSED_DELAY = 30 * MINUTE;
+const EXCUSED_DELAY = 30 * MINUTE;
 
 export interface Fault {
   readonly kind: string;
