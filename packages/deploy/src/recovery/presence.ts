@@ -47,8 +47,11 @@ export async function findPresence(
   const sources = mounts.map(({ source }) => source);
   const held = writtenMounts(own);
   const isHeld = ({ source }: Mount) => held.some((each) => each.source === source);
+  // `dataMounts` may take a directory with both data and configuration for the latter.
+  const isInFile = ({ source, path }: Mount) =>
+    sources.includes(source) || dataVolumes(entry.spec)[path] === source;
   const left = held.filter(
-    (old) => !sources.includes(old.source) && mounts.some((each) => !isHeld(each) && replaces(each, old)),
+    (old) => !isInFile(old) && mounts.some((each) => !isHeld(each) && replaces(each, old)),
   );
   const moved = mounts.filter((each) => !isHeld(each) && left.some((old) => replaces(each, old)));
   const running = writtenMounts(own.filter(isLive)).map(({ source }) => source);
@@ -61,12 +64,12 @@ export async function findPresence(
   const occupied = found.filter(({ content }) => content === 'present').map(({ mount }) => mount.source);
   const presence = { service, kind, sources, occupied, left, isInUse: sources.some(isUsed) };
 
+  const stays = (old: Mount) => isAnonymous(old) || isInFile(old);
   // A mount that is added to a deployed service is meant to start empty.
-  const keepsAny = mounts.some(isHeld) || held.some(isAnonymous);
-  const expected = moved.length > 0 ? moved : mounts.filter((each) => !keepsAny || isHeld(each));
+  const expected = moved.length > 0 ? moved : mounts.filter((each) => !held.some(stays) || isHeld(each));
   const contents = found.filter(({ mount }) => expected.includes(mount)).map(({ content }) => content);
   // Anonymous volumes only pass from one container to the next.
-  const inherits = own.length > 0 && (held.length === 0 || held.some(isAnonymous));
+  const inherits = own.length > 0 && (held.length === 0 || held.some(stays));
   if (contents.length === 0 && inherits) return { ...presence, state: 'present' };
   if (contents.length === 0) return { ...presence, state: 'absent', left: held };
   const state = (['absent', 'present'] as const).find((each) => contents.includes(each)) ?? 'empty';

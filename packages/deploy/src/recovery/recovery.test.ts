@@ -128,6 +128,10 @@ describe('a deploy', () => {
     ['a running service', { deployed: { [DATA]: 'db' } }],
     ['a needless --start-empty', { deployed: { [DATA]: 'db' }, startEmpty: ['db'] }],
     ['an added volume', { deployed: { [DATA]: 'db' }, entries: [db({ [DATA]: 'db', '/logs': 'logs' })] }],
+    [
+      'data that looks like configuration',
+      { deployed: { '/etc/db': 'db' }, entries: [db({ '/etc/db': 'db' })] },
+    ],
     ['a removed second volume', { deployed: { [DATA]: 'db', '/logs': 'logs' } }],
     [
       'an inherited anonymous volume',
