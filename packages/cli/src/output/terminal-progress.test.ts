@@ -39,3 +39,10 @@ it.each([
   new TerminalProgress(output).waiting('the pull', '3/10 MB');
   expect(text).toEqual([expect.stringContaining(`waiting for ${expected}`)]);
 });
+
+it('prints each warning once', () => {
+  const { text, output } = outputs(false);
+  const progress = new TerminalProgress(output);
+  for (const warning of ['one', 'two', 'one']) progress.warn(warning);
+  expect(text).toEqual(['Warning: one\n', 'Warning: two\n']);
+});

@@ -13,6 +13,7 @@ export function clearLine(output: Output): void {
 
 /** Prints one line for each completed action. On a terminal, the current wait is a single line that updates in place. */
 export class TerminalProgress implements Progress {
+  readonly #warnings = new Set<string>();
   readonly #output: Output;
   readonly #render: (text: Text) => string;
   readonly #startedAt = performance.now();
@@ -41,7 +42,10 @@ export class TerminalProgress implements Progress {
     this.#output.write(text);
   }
 
+  /** A deploy that plans again after a pull finds the same warnings again. */
   warn(message: Text): void {
+    if (this.#warnings.has(String(message))) return;
+    this.#warnings.add(String(message));
     this.print(`${createPaint(this.#output)('yellow', 'Warning:')} ${this.#render(message)}\n`);
   }
 
