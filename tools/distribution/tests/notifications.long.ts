@@ -130,7 +130,8 @@ test('a killed dump gives one message and no snapshot', async () => {
   const sessions = (condition: string) => `from pg_stat_activity where ${condition}`;
   const untilSession = (condition: string) =>
     until(condition, () => psql(`select pid ${sessions(condition)}`), { accept: Boolean });
-  const locking = psql('begin; lock notes; select pg_sleep(600)').catch(() => undefined);
+  // Only pg_dump reads this catalog.
+  const locking = psql('begin; lock pg_transform; select pg_sleep(600)').catch(() => undefined);
   await untilSession("wait_event = 'PgSleep'");
   await expectFailedBackup(/^firing backup: backup-db.*the dump failed/, async () => {
     await untilSession("wait_event_type = 'Lock'");
