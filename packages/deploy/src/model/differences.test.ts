@@ -19,6 +19,11 @@ it.each([
   expect(compare({ sharedPorts: published }, { sharedPorts: changed })).toEqual([`shared ${text}`]);
 });
 
+it('treats an empty map like a missing one, because `upgrade` drops it', () => {
+  expect(compare({ hosts: {} }, { volumes: {} })).toEqual([]);
+  expect(compare({}, { command: [] })).toEqual(['command']);
+});
+
 it('names a changed variable without its values', () => {
   expect(compare({ env: { TOKEN: 'old' } }, { env: { TOKEN: 'new' } })).toEqual(['environment: TOKEN']);
 });

@@ -92,6 +92,6 @@ export function withoutRunSettings<T extends RunSettings>(value: T): Omit<T, key
 export function runSettingsDifferences(before: RunSettings, after: RunSettings): string[] {
   const names = Object.keys(RUN_SETTINGS) as (keyof RunSettings)[];
   return names
-    .filter((name) => !isDeepStrictEqual(before[name], after[name]))
+    .filter((name) => !isDeepStrictEqual(before[name] ?? {}, after[name] ?? {}))
     .map((name) => RUN_SETTINGS[name]);
 }
