@@ -6,8 +6,8 @@ import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { BackupError, type BackupErrorCode } from './errors.ts';
 
-/** For an image without a suitable shell. */
-export const RUNTIME_SHELL = ['/opt/rollcall/bin/busybox', 'sh'];
+/** A database's image may lack a suitable shell, and any other utility. */
+export const BUSYBOX = '/opt/rollcall/bin/busybox';
 const KEPT_STDERR = 2_000;
 
 export type Chunks = AsyncIterable<Buffer | string>;

@@ -4,7 +4,7 @@ import type { Duplex } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import * as v from 'valibot';
 import { BackupError } from '../errors.ts';
-import { type Chunks, RUNTIME_SHELL } from '../program.ts';
+import { BUSYBOX, type Chunks } from '../program.ts';
 import type { Snapshot } from '../results.ts';
 import { type Restic, ResticError } from './restic.ts';
 import { INCOMPLETE_TAG } from './snapshots.ts';
@@ -12,8 +12,10 @@ import { INCOMPLETE_TAG } from './snapshots.ts';
 /**
  * The command from which restic reads. It requests the dump, relays it, and succeeds only if this process then confirms
  * it. So there is no snapshot if either the dump or this process dies.
+ *
+ * BusyBox's `cat` uses sendfile, which locks the pipe while the dump stalls. Not even SIGKILL would stop restic then.
  */
-const RELAY = 'echo >&4 && cat <&3 && read -r confirmation <&4';
+const RELAY = `echo >&4 && ${BUSYBOX} dd bs=64k status=none <&3 && read -r confirmation <&4`;
 
 export interface Target {
   readonly restic: Restic;
@@ -54,7 +56,7 @@ export async function saveDump(
       }
     });
   };
-  const input = [`--stdin-filename=${name}`, '--stdin-from-command', '--', ...RUNTIME_SHELL, '-c', RELAY];
+  const input = [`--stdin-filename=${name}`, '--stdin-from-command', '--', BUSYBOX, 'sh', '-c', RELAY];
   try {
     return summaryOf((await restic.runLocked(['backup', ...args, ...input], lockWaitMs, { attach })).stdout);
   } catch (error) {

@@ -1,7 +1,7 @@
 /** A service with the user's commands: one writes a dump to stdout, and the other reads it from stdin. */
 import { readFile } from 'node:fs/promises';
 import type { Source } from '../config.ts';
-import { type Chunks, isInstalled, type ProgramOptions, RUNTIME_SHELL, run, stream } from '../program.ts';
+import { BUSYBOX, type Chunks, isInstalled, type ProgramOptions, run, stream } from '../program.ts';
 import { type Database, type Survey, waitUntil } from './database.ts';
 
 /** The service may have no port at all. */
@@ -39,7 +39,7 @@ export class Custom implements Database {
 /** Without these options, `dump | gzip` and `dump; cleanup` would hide a failure. Older versions of dash lack one. */
 function argumentsOf(command: string | readonly string[]): readonly string[] {
   if (typeof command !== 'string') return command;
-  return [...(isInstalled('bash') ? ['bash'] : RUNTIME_SHELL), '-e', '-o', 'pipefail', '-c', command];
+  return [...(isInstalled('bash') ? ['bash'] : [BUSYBOX, 'sh']), '-e', '-o', 'pipefail', '-c', command];
 }
 
 /** A load shares the server's network. While images such as mongo initialize, they listen only on loopback. */
