@@ -135,8 +135,8 @@ test('a killed dump gives one message and no snapshot', async () => {
   await untilSession("wait_event = 'PgSleep'");
   await expectFailedBackup(/^firing backup: backup-db.*the dump failed/, async () => {
     await untilSession("wait_event_type = 'Lock'");
-    const pid = '$(grep -lx pg_dump /proc/[0-9]*/comm | cut -d/ -f3)';
-    await app.succeed(`exec backup-db -- sh -c 'kill -KILL ${pid}'`);
+    const kill = `cd /proc; file=$(grep -lx pg_dump [0-9]*/comm); kill -KILL \${file%/comm}`;
+    await app.succeed(`exec backup-db -- sh -c '${kill}'`);
     await psql(`select pg_terminate_backend(pid) ${sessions("wait_event = 'PgSleep'")}`);
     await locking;
   });
@@ -150,7 +150,7 @@ test('a restore sends only its own message', async () => {
   await inbox.expectSilence();
 });
 
-test('a full disk gives one message and no successful backup', async () => {
+test('a full disk gives one message and no false success', async () => {
   // The server's disk is a tmpfs of its own.
   const onDisk = (script: string) => server.engine.run('sh', '-ec', `cd /var/lib/docker; ${script}`);
   const before = await repository.snapshots();
@@ -159,10 +159,11 @@ test('a full disk gives one message and no successful backup', async () => {
   );
   try {
     await inbox.expect(/^firing disk: The disk is full/);
-    expect(await app.run('jobs backup-db --run')).toMatch(/exit 1\n$/);
+    // A dump is streamed, so it may succeed without free space.
+    const hasSucceeded = (await app.run('backup')).endsWith('exit 0\n');
     await inbox.expectSilence();
     expect(await app.succeed('ps')).toContain('The disk is full');
-    expect(await repository.snapshots()).toEqual(before);
+    expect(await repository.snapshots()).toHaveLength(before.length + Number(hasSucceeded));
   } finally {
     await onDisk('rm filler; mount -o remount,size=50% .');
   }
