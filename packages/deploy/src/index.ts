@@ -3,6 +3,7 @@ export {
   backupsAmong,
   backupsOff,
   deployedBackups,
+  followingBackups,
   requireBackedUp,
   runningBackups,
   runningWorkload,

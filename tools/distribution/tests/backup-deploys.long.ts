@@ -118,6 +118,14 @@ test('a database that runs as a node on another port is backed up, as are the ce
   expect(await deploy({ db, cluster })).toContain('No changes.');
 });
 
+test('`deploy IMAGE` also backs a database up first, and gives its dump the new client', async () => {
+  const image = await variant('direct', 'ENV BUILD=4');
+  expect(await app.rollcall(`deploy ${image} --service db --watch 0`)).toMatch(
+    /back up +db +before its image changes.*db +backed up.*db\d+ +started.*exit 0\n$/s,
+  );
+  expect(await app.rollcall('exec backup-db -- printenv BUILD')).toMatch(/^4$/m);
+});
+
 test('a removed service takes its backup node along, and leaves its snapshots', async () => {
   expect(await app.rollcall('down --service db --volumes --yes')).toMatch(SUCCESS);
   expect(await containerOf('backup-db')).toBe('');

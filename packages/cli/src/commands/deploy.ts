@@ -20,6 +20,7 @@ import {
 } from '@rollcall/deploy';
 import { nodeImage, warnIfUpgradeDue } from '@rollcall/drivers';
 import { parseRoute } from '@rollcall/membership';
+import { withBackupNodes } from '../desired/backup-nodes.ts';
 import { change } from './change.ts';
 import { guardAt } from './confirm.ts';
 import { deployComposed } from './deploy-compose.ts';
@@ -133,7 +134,8 @@ export const deploy = defineCommand({
       strategy: { order, atATime },
     };
     const state = { cluster: found, history: await History.read(found) };
-    const desired = await asRelease({ workloads: [workload] }, state, { author: deployer() }, host.progress);
+    const release = await asRelease({ workloads: [workload] }, state, { author: deployer() }, host.progress);
+    const desired = { ...(await withBackupNodes(release, found, host)), skipsBackups: values['skip-backup'] };
     const guard = guardAt(location, state.history, () => nodeRisks([workload], found, values));
     const outcome = await change({ driver, cluster: found, desired, ...guard }, values, host);
     if (!outcome) return;

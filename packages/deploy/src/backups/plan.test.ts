@@ -51,15 +51,16 @@ it.each([
   ['a first deploy', [], app(), 'verify repository, db, web, back up, backup-db'],
   ['a new entry', app({ config: '' }), app({ web }), 'verify repository, back up, web, backup-db'],
   ['a release of the app', app(), app({ web }), 'web'],
-  [
-    'a new database image',
-    app(),
-    app({ db }),
-    'hold backups, back up, db, back up, backup-db',
-  ],
+  ['a new database image', app(), app({ db }), 'hold backups, back up, db, back up, backup-db'],
   ['a new database limit', app(), app({ db: { memory: 1 } }), 'hold backups, db'],
 ])('orders %s', (_, before, workloads, expected) => {
   expect(order(before, { whole: 'deploy', workloads })).toBe(expected);
+});
+
+it('backs a database up when only its image is deployed, but not in an upgrade', () => {
+  const workloads = app({ db });
+  expect(order(app(), { workloads, deploysImage: true })).toBe('hold backups, back up, db, backup-db');
+  expect(order(app(), { workloads })).toBe('hold backups, db, backup-db');
 });
 
 it('neither takes nor awaits a backup in a rollback, or when it is skipped', () => {

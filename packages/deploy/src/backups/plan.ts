@@ -62,8 +62,8 @@ export function planLateTrials(workloads: readonly Workload[], planning: Plannin
 }
 
 function dueBackups(workloads: readonly Workload[] | undefined, planning: Planning): Backup[] {
-  const { whole, skipsBackups } = planning.desired;
-  if (whole !== 'deploy' || skipsBackups) return [];
+  const { whole, deploysImage, skipsBackups } = planning.desired;
+  if ((whole !== 'deploy' && !deploysImage) || skipsBackups) return [];
   return backupsAmong(workloads).filter((each) => targetOf(each, planning)?.count !== 0);
 }
 
@@ -96,6 +96,7 @@ function isDatabase(backup: Backup, planning: Planning): boolean {
 
 /** A database's node also changes with its login, its client and its networks. */
 function isUntried(backup: Backup, planning: Planning): boolean {
+  if (!planning.desired.whole) return false;
   if (hasNewConfig(backup, planning)) return true;
   return (
     isDatabase(backup, planning) && planChanges([backup], [], planning.observed.containers).some(isDeployed)

@@ -36,6 +36,8 @@ export interface DesiredApp {
    * Otherwise, all workloads start together with the balancers.
    */
   readonly whole?: 'deploy' | 'rollback';
+  /** One service gets another image. As in a whole deploy, a database is backed up first. */
+  readonly deploysImage?: true;
   /** Neither takes a backup nor waits for one. */
   readonly skipsBackups?: boolean | undefined;
   /** Also waits for the balancers, and for those nodes of the workloads that need no change. */
