@@ -18,7 +18,7 @@ export interface ResticOptions {
   readonly attempts?: number;
   readonly timeoutMs?: number;
   /** Called at the start. File descriptors 3 and 4 are sockets, which restic's own children inherit. */
-  readonly attach?: (child: ChildProcess) => void;
+  readonly attach?: (child: ChildProcess, stop: (reason: Error) => void) => void;
 }
 
 export class ResticError extends BackupError {
@@ -74,6 +74,9 @@ export class Restic {
     const failures = new Map<string, number>();
     createInterface(child.stderr as Readable).on('line', (line) => {
       const { text, retried } = readLine(line);
+      // After a failed upload, restic 0.18.0 waits forever for the command whose output it no longer reads.
+      if (attach && /^Save\(<(data|index)\S+ failed: /.test(text))
+        stop(new BackupError(diagnose(text), text));
       if (!retried) {
         if (text) messages = [...new Set([...messages, text])].slice(-KEPT_LINES);
         return;
@@ -84,7 +87,7 @@ export class Restic {
       if (count >= attempts || PERMANENT.includes(code))
         stop(new BackupError(code === 'FAILED' ? 'UNREACHABLE' : code, text));
     });
-    attach?.(child);
+    attach?.(child, stop);
 
     const [stdout, [exitCode, killedBy]] = await Promise.all([
       text(child.stdout as Readable),

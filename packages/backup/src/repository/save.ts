@@ -1,12 +1,13 @@
 /** Saves one snapshot, and makes sure that a partial one is never listed. */
 import type { ChildProcess } from 'node:child_process';
+import { statfsSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import * as v from 'valibot';
 import { BackupError } from '../errors.ts';
 import { BUSYBOX, type Chunks } from '../program.ts';
 import type { Snapshot } from '../results.ts';
-import { type Restic, ResticError } from './restic.ts';
+import { NoResponse, type Restic, ResticError } from './restic.ts';
 import { INCOMPLETE_TAG } from './snapshots.ts';
 
 /**
@@ -16,6 +17,10 @@ import { INCOMPLETE_TAG } from './snapshots.ts';
  * BusyBox's `cat` uses sendfile, which locks the pipe while the dump stalls. Not even SIGKILL would stop restic then.
  */
 const RELAY = `echo >&4 && ${BUSYBOX} dd bs=64k status=none <&3 && read -r confirmation <&4`;
+const STALL_CHECK_MS = 20_000;
+const MAX_STALL_MS = 15 * 60_000;
+/** restic assembles several packs of 16 MiB in /tmp. */
+const PACK_BYTES = 128 * 2 ** 20;
 
 export interface Target {
   readonly restic: Restic;
@@ -39,7 +44,7 @@ export async function saveDump(
   dump: Chunks,
 ): Promise<Saved> {
   let failure: unknown;
-  const attach = (child: ChildProcess) => {
+  const attach = (child: ChildProcess, stop: (reason: Error) => void) => {
     const [data, control] = [child.stdio[3] as Duplex, child.stdio[4] as Duplex];
     for (const socket of [data, control]) {
       // If restic has gone, its own error has the reason.
@@ -48,7 +53,7 @@ export async function saveDump(
     }
     control.once('data', async () => {
       try {
-        await pipeline(notEmpty(dump), data);
+        await pipeline(watched(notEmpty(dump), stop), data);
         control.end('\n');
       } catch (error) {
         if (error instanceof BackupError) failure = error;
@@ -61,6 +66,23 @@ export async function saveDump(
     return summaryOf((await restic.runLocked(['backup', ...args, ...input], lockWaitMs, { attach })).stdout);
   } catch (error) {
     throw failure ?? error;
+  }
+}
+
+/** If restic 0.18.0 cannot write a temporary file, it stops reading and hangs without a message. */
+async function* watched(dump: Chunks, stop: (reason: Error) => void): Chunks {
+  for await (const chunk of dump) {
+    const since = performance.now();
+    const timer = setInterval(() => {
+      const { bavail, bsize } = statfsSync('/tmp');
+      if (bavail * bsize < PACK_BYTES) stop(new BackupError('NO_SPACE', 'restic has no room in /tmp'));
+      else if (performance.now() - since > MAX_STALL_MS) stop(new NoResponse());
+    }, STALL_CHECK_MS).unref();
+    try {
+      yield chunk;
+    } finally {
+      clearInterval(timer);
+    }
   }
 }
 
