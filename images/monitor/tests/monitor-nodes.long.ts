@@ -76,11 +76,11 @@ it('adds up the errors of two balancers, and ignores those of a deploy, maintena
   await app.watch({ services: [{ kind: 'service', service: 'web', nodes: ['s1'] }], balancers });
   await underRequests('/', app.next('resolved errors web'));
 
-  await ha.container.exec(['maintenance', 'on', 'web']);
+  await shell(ha.container, '/opt/rollcall/bin/maintenance on web');
   await until('the maintenance page', async () => (await ha.get()).status === 503);
   await web.container.stop();
   await underRequests('/', app.silence(66));
-  await ha.container.exec(['maintenance', 'off', 'web']);
+  await shell(ha.container, '/opt/rollcall/bin/maintenance off web');
   await underRequests('/', app.next('firing down web'));
   await web.container.start();
   await app.next('resolved down web');
