@@ -12,6 +12,7 @@ const EXIT_CODES: Record<number, BackupErrorCode> = {
 
 const PATTERNS: readonly (readonly [BackupErrorCode, RegExp])[] = [
   ['NO_SPACE', /no space left|quota exceeded|insufficient storage|minimum free drive/i],
+  ['NO_REPOSITORY', /bucket does not exist/i],
   ['UNTRUSTED', /x509: |host key verification failed/i],
   [
     'ACCESS_DENIED',

@@ -10,7 +10,7 @@ import { diagnose, readLine } from './diagnosis.ts';
 /** The time for restic to remove its lock. */
 const STOP_MS = 10_000;
 const KEPT_LINES = 8;
-const PERMANENT: readonly BackupErrorCode[] = ['NO_SPACE', 'UNTRUSTED', 'ACCESS_DENIED'];
+const PERMANENT: readonly BackupErrorCode[] = ['NO_SPACE', 'NO_REPOSITORY', 'UNTRUSTED', 'ACCESS_DENIED'];
 
 export interface ResticOptions {
   readonly cwd?: string;
