@@ -27,12 +27,14 @@ export interface FoundData {
  * It makes no request for data that a service already mounts. Call it before images are delivered.
  *
  * @param projectDirectory on this machine
+ * @param restored the volumes and host paths that are filled from backups
  * @throws CliError `DATA_ELSEWHERE`, `VOLUME_ABSENT`
  */
 export async function findData(
   { app, data }: Pick<PlacedMounts, 'app' | 'data'>,
   projectDirectory: string,
   cluster: Cluster,
+  restored: readonly string[] = [],
 ): Promise<FoundData> {
   const { engine } = cluster;
   const own = serviceContainers(cluster);
@@ -71,6 +73,7 @@ export async function findData(
     const exist = await Promise.all(candidates.map((path) => engine.hostFiles.exists(path)));
     const found = candidates[exist.indexOf(true)];
     if (found) throw elsewhere(mount, found);
+    if (restored.includes(volume ?? hostPath)) continue;
     // After `docker compose down`, the image is the only trace.
     const image =
       app.services.find((each) => each.service === service)?.source.image ?? `${app.name}-${service}`;

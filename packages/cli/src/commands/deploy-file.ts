@@ -86,12 +86,13 @@ export async function deployFile(
     return { cluster: isResumed ? await driver.read() : cluster, history, previews };
   };
   const before = await lockAndRead();
-  const data = preview
-    ? { missing: missingPreviewData(placed.data, before.cluster), risks: [] }
-    : await findData(placed, project.directory, before.cluster);
   const { recovery, 'start-empty': startEmpty = [] } = options;
   const decide = dataGuard({ app: placed.app, project, driver }, { recovery, startEmpty }, host);
   const early = await decide(before);
+  const restored = early.fills?.flatMap(({ sources }) => sources);
+  const data = preview
+    ? { missing: missingPreviewData(placed.data, before.cluster), risks: [] }
+    : await findData(placed, project.directory, before.cluster, restored);
   let hasBuilt = false;
   // A long build must not delay someone else's rollback.
   const beforeBuild = async () => {
