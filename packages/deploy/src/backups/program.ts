@@ -66,7 +66,7 @@ function adviceFor(reason: BackupErrorCode, service = 'SERVICE'): Text[] {
 }
 
 /** Runs the program until it exits, or stops it on an interruption. The engine removes its container. */
-export async function startBackupProgram(
+async function startBackupProgram(
   { spec, imageId }: Template,
   args: readonly string[],
   context: DeployContext,
