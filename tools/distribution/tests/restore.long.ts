@@ -92,7 +92,8 @@ let url: string;
 
 const rollcall = (line: string) => terminal.run(`rollcall ${line} 2>&1; echo "exit $?"`);
 const restore = (line = '') => rollcall(`restore --yes --ready-limit 200 ${line}`);
-const inside = (service: string, line: string) => terminal.run(`docker exec ${name}-${service === 'web' ? 's' : service}1 ${line}`);
+const inside = (service: string, line: string) =>
+  terminal.run(`docker exec ${name}-${service === 'web' ? 's' : service}1 ${line}`);
 const CLIENTS = {
   db: 'psql -U postgres -Atc',
   sql: 'mariadb -ushop -psql-secret shop -Ne',

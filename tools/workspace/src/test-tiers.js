@@ -19,7 +19,15 @@ export const CORE = testFiles({
     'upgrade',
     'wrap',
   ],
-  'tools/distribution': ['app-file', 'compose-deploy', 'getting-started', 'notifications', 'restore', 'ssh', 'swarm-deploy'],
+  'tools/distribution': [
+    'app-file',
+    'compose-deploy',
+    'getting-started',
+    'notifications',
+    'restore',
+    'ssh',
+    'swarm-deploy',
+  ],
   'tools/e2e': ['drain', 'membership-changes'],
   'tools/simulator': ['engine-contract'],
 });
