@@ -1,4 +1,4 @@
-import { POSTGRES, ResticServer, Stage } from '@rollcall/testkit';
+import { POSTGRES, ResticServer, Stage, until } from '@rollcall/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { removeNamed } from './named.ts';
 import { certificateAt, expectAllServing, SwarmApp } from './swarm-app.ts';
@@ -24,6 +24,8 @@ services:
 volumes: { db: {} }
 `;
 
+const OWN_IMAGES = ['haproxy', 'runtime', 'backup', 'monitor', 'webapp'].map((each) => `rollcall/${each}`);
+
 test('a new Swarm gets the data, certificate and HTTPS secret of a lost one, and can restore again', async () => {
   const stage = await Stage.open('swarm-recovery');
   onTestFinished(() => stage.close());
@@ -34,6 +36,8 @@ test('a new Swarm gets the data, certificate and HTTPS secret of a lost one, and
     ResticServer.start(stage, { network: machines.network }),
     stage.image('postgres', POSTGRES),
     one.docker('swarm', 'init', '--dispatcher-heartbeat', '30s'),
+    // This is faster than shipping them.
+    stage.docker.getImages({ names: OWN_IMAGES }).then((archive) => two.engine.load(archive)),
   ]);
   onTestFinished(() => removeNamed(stage.docker, app.name));
   const sql = (query: string) => app.succeed(`exec db -- psql -U postgres -Atc '${query}'`);
@@ -54,7 +58,7 @@ test('a new Swarm gets the data, certificate and HTTPS secret of a lost one, and
   const stored = '/files/var/lib/rollcall/https/secret';
   expect(await repository.restic(['dump', '--tag', 'certificates', 'latest', stored])).toBe(secret);
   await sql('CREATE TABLE kept AS SELECT 42');
-  const certificate = await certificateAt(one);
+  const certificate = await until('a certificate', () => certificateAt(one));
   await app.succeed('backup');
 
   await Promise.all([one.engine.container.kill(), formSwarm(two, three)]);

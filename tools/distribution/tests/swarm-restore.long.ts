@@ -1,4 +1,4 @@
-import { Stage, until } from '@rollcall/testkit';
+import { request, Stage, until } from '@rollcall/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { removeNamed } from './named.ts';
 import { expectAllServing, SwarmApp } from './swarm-app.ts';
@@ -19,7 +19,7 @@ services:
 volumes: { data: {} }
 `;
 
-/** With this many, the swap can be paused halfway. */
+/** With this many, the swap can be stopped halfway. */
 const FILES = 30_000;
 
 test('a restore stops the tasks of a Swarm, and survives a power cut in the middle of its swap', async () => {
@@ -27,22 +27,28 @@ test('a restore stops the tasks of a Swarm, and survives a power cut in the midd
   onTestFinished(() => stage.close());
   const machines = await SwarmMachines.start(stage, ['one']);
   const [server] = machines.all as [Machine];
-  await server.docker('swarm', 'init');
+  await server.docker('swarm', 'init', '--dispatcher-heartbeat', '30s');
   const app = await SwarmApp.open(stage, machines, COMPOSE_FILE);
   onTestFinished(() => removeNamed(stage.docker, app.name));
   await app.configure({});
   await app.succeed('deploy --watch 0 --skip-backup');
   const inData = (script: string) =>
     server.engine.run('sh', '-ec', `cd /var/lib/docker/volumes/${app.name}_data/_data; ${script}`);
-  await inData(`seq ${FILES} | xargs touch`);
+  await inData(`touch $(seq ${FILES})`);
   await app.succeed('backup');
-  await inData('find . -type f -delete; touch old');
+  await inData('rm -- *; touch old');
 
   const swap = `${app.name}-restore-swap`;
   const restoring = app.run('restore --yes');
-  await Promise.race([restoring, inData(`while [ -e old ]; do sleep 0.01; done; docker pause ${swap}`)]);
+  // With cgroup v1, a paused container cannot be killed, and would block the power cut.
+  const stopping = inData(`until [ -d ../../${app.name}-before-restore-* ]; do sleep 0.05; done
+    until pid=$(docker inspect --format '{{.State.Pid}}' ${swap}) && [ "$pid" -gt 1 ]; do sleep 0.01; done
+    while [ -e old ]; do sleep 0.01; done
+    kill -s STOP -- "-$pid"; echo stopped`);
+  expect(await Promise.race([restoring, stopping])).toBe('stopped');
   expect(Number(await inData('ls | wc -l'))).toBeLessThan(FILES);
   await server.engine.container.kill();
+  await server.engine.container.waitForExit();
   expect(await restoring).not.toMatch(/exit 0\n$/);
   await server.engine.container.start();
   await until('the swap to finish', () => server.docker('logs', swap), {
@@ -53,7 +59,8 @@ test('a restore stops the tasks of a Swarm, and survives a power cut in the midd
   await until('ps', () => app.run('ps'), {
     accept: (output) => output.includes('a restore has not finished'),
   });
-  expect(await server.docker('ps', '--format', '{{.Names}}')).not.toMatch(/db1|[a-z]{11}_web\./);
+  await until('Swarm to start the balancer', () => request(server.url));
+  expect(await server.docker('ps', '--format', '{{.Names}}')).not.toMatch(/-db1|[a-z]{11}_web\./);
 
   expect(await app.succeed('restore --resume --ready-limit 600')).toContain('restore was completed');
   await app.succeed('restore --undo --yes --ready-limit 600');
