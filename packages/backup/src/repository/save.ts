@@ -1,6 +1,6 @@
 /** Saves one snapshot, and makes sure that a partial one is never listed. */
 import type { ChildProcess } from 'node:child_process';
-import { statfsSync } from 'node:fs';
+import { existsSync, statfsSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import * as v from 'valibot';
@@ -74,7 +74,8 @@ async function* watched(dump: Chunks, stop: (reason: Error) => void): Chunks {
   for await (const chunk of dump) {
     const since = performance.now();
     const timer = setInterval(() => {
-      const { bavail, bsize } = statfsSync('/tmp');
+      // In an image without /tmp, restic uses a directory on the root file system.
+      const { bavail, bsize } = statfsSync(existsSync('/tmp') ? '/tmp' : '/');
       if (bavail * bsize < PACK_BYTES) stop(new BackupError('NO_SPACE', 'restic has no room in /tmp'));
       else if (performance.now() - since > MAX_STALL_MS) stop(new NoResponse());
     }, STALL_CHECK_MS).unref();
