@@ -165,8 +165,11 @@ it('needs no more memory for a dump of 1 GB than for one of 100 MB', async () =>
     return Math.round(Math.max(...samples.split('\n').map(Number)) / 1024);
   };
   const measure = async (megabytes: number) => {
-    await sql(`TRUNCATE ballast; INSERT INTO ballast SELECT repeat(sha512(random()::text::bytea)::text, 8)
-      FROM generate_series(1, ${megabytes * 1000})`);
+    // The rows hardly compress, so that even the small dump has a pack for each of restic's five connections.
+    await sql(`TRUNCATE ballast;
+      CREATE TEMP TABLE ten_megabytes AS SELECT string_agg(encode(sha512(int4send(n)), 'base64'), '') AS t
+      FROM generate_series(0, 119999) n GROUP BY n / 12;
+      ${'INSERT INTO ballast SELECT random()::text || t FROM ten_megabytes;'.repeat(megabytes / 10)}`);
     const backup = await peak('backup');
     const [snapshot] = (await node.run('list')).snapshots;
     expect(snapshot?.bytes).toBeGreaterThan(megabytes * 1e6);
@@ -176,5 +179,5 @@ it('needs no more memory for a dump of 1 GB than for one of 100 MB', async () =>
   };
   const [small, large] = [await measure(100), await measure(1000)];
   for (const step of ['backup', 'fetch', 'load'] as const)
-    expect(large[step]).toBeLessThan(small[step] + 100);
-});
+    expect(large[step], step).toBeLessThan(small[step] + 100);
+}, 1_500_000);
