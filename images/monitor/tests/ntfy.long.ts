@@ -6,7 +6,8 @@ test('a real ntfy server accepts long and non-ASCII text with a password or a to
   const stage = await Stage.open('ntfy');
   onTestFinished(() => stage.close());
   const server = await stage.run({
-    image: await stage.image('ntfy', withPackages(['ntfy'])),
+    // Without the first package, apt would install all of systemd.
+    image: await stage.image('ntfy', withPackages(['systemd-standalone-sysusers', 'ntfy'])),
     cmd: ['ntfy', 'serve', '--listen-http', ':80'],
     env: { NTFY_AUTH_FILE: '/tmp/users', NTFY_AUTH_DEFAULT_ACCESS: 'read-only', NTFY_PASSWORD: 'p@ss' },
     ports: [80],

@@ -76,7 +76,7 @@ test("a failed deploy that adds notify is announced, without the app's output", 
 
 test('a webhook that rejects the message is a warning, and a problem until it accepts one', async () => {
   inbox.status = 404;
-  await app.set({ VERSION: '2', COMMAND: '' });
+  await app.set({ WEBHOOK: inbox.url, VERSION: '2', COMMAND: '' });
   const outputs = [await app.succeed('deploy --watch 0'), await app.succeed('ps')];
   inbox.status = 200;
   expect(outputs).toEqual([
@@ -145,7 +145,7 @@ test('a killed dump gives one message and no snapshot', async () => {
 });
 
 test('a restore sends only its own message', async () => {
-  await app.succeed('restore db --yes');
+  await app.succeed('restore db --yes --ready-limit 600');
   await inbox.expect(/^succeeded restore: The restore of db finished.$/);
   await inbox.expectSilence();
 });
