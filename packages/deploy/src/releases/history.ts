@@ -67,7 +67,7 @@ export class History {
     const pins = pinsOf({ name: place.name, all: await place.engine.containers() });
     await Promise.all(pins.map(({ id }) => place.engine.remove(id)));
     // Image retention would keep the last wrapped images, which nothing can name without the history.
-    await untag(place, (name) => isReleaseName(name.replace(/-node$/, ''), place.name));
+    await untag(place, (name) => isReleaseName(name.replace(/-(backup-)?node$/, ''), place.name));
   }
 
   private constructor(place: Place, files: ReadonlyMap<string, string>) {
