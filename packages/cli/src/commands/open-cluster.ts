@@ -25,10 +25,14 @@ export async function openCluster(values: ClusterSelection, host: CommandHost): 
   return await openClusterAt(await locateCluster(values, host), host);
 }
 
-export async function openClusterAt(location: ClusterLocation, host: CommandHost): Promise<Driver> {
+/** @param options those with which an interrupted restore is resumed */
+export async function openClusterAt(
+  location: ClusterLocation,
+  host: CommandHost,
+  options: ChangeOptions = { 'dry-run': false },
+): Promise<Driver> {
   const { engine, driver } = await connectToDriver(location, host);
-  if (await host.lock(engine, location.name))
-    await resumeRestore(driver, await driver.read(), { 'dry-run': false }, host);
+  if (await host.lock(engine, location.name)) await resumeRestore(driver, await driver.read(), options, host);
   if (location.preview) requireKind('preview', ...(await Promise.all([driver.read(), readPreviews(engine)])));
   return driver;
 }

@@ -89,7 +89,7 @@ export const restore = defineCommand({
     if (conflict) throw new CliError('USAGE', `--${conflict[0]} cannot be combined with --${conflict[1]}`);
     if (values.from && !undo) throw new CliError('USAGE', '--from needs --undo');
     const location = await locateCluster(values, host);
-    const driver = await openClusterAt(location, host);
+    const driver = await openClusterAt(location, host, values);
     const cluster = await driver.read();
     if (values.resume) {
       // Taking the lock has already resumed it, unless this is a dry run.
