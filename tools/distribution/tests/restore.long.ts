@@ -208,7 +208,6 @@ test('restores every kind of data and mount, migrates the old schema, and loses 
   };
   await until('the restore', visit, { limitMs: 900_000 });
   const output = await restoring;
-  console.log(output);
   expect(output).toMatch(/migrating.*exit 0\n$/s);
   expect(output).not.toMatch(/control1|secret/);
   expect([...statuses]).toEqual(['200']);
