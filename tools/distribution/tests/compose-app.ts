@@ -9,20 +9,7 @@ import { randomLetters, removeNamed } from './named.ts';
 import { Terminal } from './terminal.ts';
 
 /** Prints the arguments, each a NAME:PORT, that accept a connection. The final dot disables search domains. */
-const CONNECT = `
-import socket, sys
-from concurrent.futures import ThreadPoolExecutor
-
-def accepts(target):
-    name, port = target.split(":")
-    try:
-        return socket.socket().connect_ex((name + ".", int(port))) == 0
-    except socket.gaierror:
-        return False
-
-targets = sys.argv[1:]
-print(*(target for target, is_open in zip(targets, ThreadPoolExecutor(16).map(accepts, targets)) if is_open))
-`;
+const CONNECT = `for target; do (: <> "/dev/tcp/\${target/:/./}") 2> /dev/null && echo "$target" & done; wait`;
 
 type Labels = Readonly<Record<string, string>>;
 
@@ -105,7 +92,9 @@ export class ComposeApp {
 
   /** @returns the targets, each a NAME:PORT, to which a service can connect */
   async reachedFrom(service: string, targets: readonly string[]): Promise<string[]> {
-    return (await this.#exec(service, ['python3', '-c', CONNECT, ...targets])).match(/\S+/g) ?? [];
+    return (
+      (await this.#exec(service, ['bash', '-c', CONNECT, 'bash', ...targets])).match(/\S+/g)?.sort() ?? []
+    );
   }
 
   /** @returns a line with the mode and checksum for each file at or below the paths; none for a missing path */

@@ -6,8 +6,8 @@ import { readFileSync } from 'node:fs';
 import { only, POSTGRESQL, withFile, withPackages } from './packages.ts';
 
 const UTILITIES =
-  `bash cat chmod chown cp dirname env expr grep head hostname id install locale ls mkdir mv printenv rm sed
-  setpriv sleep stat touch tr true uname`
+  `bash cat chmod chown cksum cp dirname env expr find grep head hostname id install locale ls mkdir mv printenv
+  rm sed setpriv sleep stat touch tr true uname`
     .split(/\s+/)
     .map((name) => `/usr/bin/${name}`)
     .join(' ');
