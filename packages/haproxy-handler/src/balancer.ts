@@ -207,11 +207,11 @@ export class Balancer implements RunningRole {
   }
 
   async report() {
-    const { context, portHolders, names } = this.#options;
+    const { portHolders, names } = this.#options;
     // A request for their sockets would keep the holders from rejecting clients.
     if (this.#isStopping || !this.#reconciler.state.current) return {};
     const closed = await Promise.all([
-      portHolders ? closedPorts(context.config.heldPorts, portHolders.holders) : [],
+      portHolders ? closedPorts(portHolders) : [],
       names ? closedNames(names.holders, nameStatuses(this.#reconciler.state)) : [],
     ]);
     return { closed: closed.flat().slice(0, REPORTED_MAX) };

@@ -2,8 +2,7 @@ import { stat } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { dirname, join } from 'node:path';
 import type { NameHolders } from './name-holders.ts';
-import type { HeldPort } from './parse.ts';
-import type { PortHolders } from './port-holders.ts';
+import type { PortHolderDirectory } from './port-holders.ts';
 
 /** The link touches this file every 5 s while the gateway and its holders run. Earlier versions never create it. */
 const PULSE_FILE = 'gateway.pulse';
@@ -16,17 +15,16 @@ export interface Closed {
   readonly name: string;
 }
 
-export async function closedPorts(
-  held: readonly HeldPort[],
-  { direct, link }: PortHolders,
-): Promise<Closed[]> {
+export async function closedPorts({ held, linked, holders }: PortHolderDirectory): Promise<Closed[]> {
+  const { direct, link } = holders;
   const closed = held.map(async ({ port, holder }): Promise<Closed[]> => {
     const own = direct.find((each) => each.port === port);
     const shared = link?.holders.find((each) => each.port === port);
     if (own && (await isHeld(own.socket))) return [];
     if (shared && (await isHeld(shared.socket)) && (await hasPulse(dirname(shared.socket)))) return [];
-    // A link that stops removes its sockets.
-    return [own && !shared ? { kind: 'port', name: holder } : { kind: 'gateway', name: '' }];
+    if (own && !shared) return [{ kind: 'port', name: holder }];
+    // A link that stops removes its sockets. Any other port has never had a holder here, like the dashboard's on a worker.
+    return linked.some((each) => each.port === port) ? [{ kind: 'gateway', name: '' }] : [];
   });
   return (await Promise.all(closed)).flat();
 }

@@ -25,13 +25,14 @@ const HOSTS_FILE = 'gateway.hosts';
 
 /** Finds the holders of a balancer's held ports. */
 export class PortHolderDirectory extends HolderDirectory<PortHolders> {
-  readonly #held: readonly HeldPort[];
-  readonly #linked: readonly HeldPort[];
+  readonly held: readonly HeldPort[];
+  /** The held ports that a gateway can serve. */
+  readonly linked: readonly HeldPort[];
 
   constructor(path: string, held: readonly HeldPort[], webPort: number) {
     super(path, { direct: [] });
-    this.#held = held;
-    this.#linked = [
+    this.held = held;
+    this.linked = [
       { port: webPort, holder: 'gateway.http' },
       { port: HTTPS_PORT, holder: 'gateway.https' },
     ].filter(({ port }) => held.some((each) => each.port === port));
@@ -50,13 +51,13 @@ export class PortHolderDirectory extends HolderDirectory<PortHolders> {
           stamp: await stampOf(holder),
         })),
       );
-    const direct = await find(this.#held.filter((each) => !isShared(each)));
-    const holders = await find(this.#linked);
+    const direct = await find(this.held.filter((each) => !isShared(each)));
+    const holders = await find(this.linked);
     if (holders.length === 0) return { direct };
     const hosts = files.has(HOSTS_FILE)
       ? { stamp: await stampOf(HOSTS_FILE), text: await readFile(join(path, HOSTS_FILE), 'utf8') }
       : undefined;
-    const ownsHttpsPort = this.#held.some(
+    const ownsHttpsPort = this.held.some(
       (each) => each.port === HTTPS_PORT && (exists(each) || isShared(each)),
     );
     return { direct, link: { holders, hosts, ownsHttpsPort } };
