@@ -33,6 +33,11 @@ const sourceSchema = v.variant('kind', [
   v.object({ kind: v.literal('custom'), dump: command, restore: command }),
 ]);
 
+/** Whether a source of this kind is saved as a dump, rather than as files. */
+export function isDump(kind: string): boolean {
+  return kind === 'postgres' || kind === 'mysql' || kind === 'custom';
+}
+
 export const configSchema = v.object({
   app: name,
   service: name,

@@ -2,6 +2,7 @@ export {
   type BackupConfig,
   CONFIG_FILE,
   FILES_DIRECTORY,
+  isDump,
   type Keep,
   REPOSITORY_DIRECTORY,
   type RepositoryConfig,

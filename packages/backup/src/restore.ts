@@ -1,13 +1,13 @@
 /** The two halves of reading a snapshot back. They run apart, because the scratch database has no network. */
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { BackupConfig } from './config.ts';
+import { type BackupConfig, isDump } from './config.ts';
 import { BackupError } from './errors.ts';
 import type { Restic } from './repository/restic.ts';
 import { findSnapshot, listSnapshots } from './repository/snapshots.ts';
 import { counted } from './sources/database.ts';
 import { FILES_NAME, filesIn } from './sources/files.ts';
-import { databaseOf, dumpName, isFiles } from './sources/kinds.ts';
+import { databaseOf, dumpName } from './sources/kinds.ts';
 import { COPIES_NAME } from './sources/sqlite.ts';
 
 /** The server runs its init scripts first. */
@@ -31,13 +31,13 @@ export async function fetchSnapshot(
 ): Promise<string> {
   const { app, service, source } = config;
   const { kind } = findSnapshot(await listSnapshots(restic, app), service, id);
-  if (kind !== source.kind && !(isFiles(kind) && isFiles(source.kind)))
+  if (kind !== source.kind && (isDump(kind) || isDump(source.kind)))
     throw new BackupError(
       'LOAD_FAILED',
       `it was saved as "${kind}", but ${service} is now backed up as "${source.kind}"`,
     );
   const restore = (name: string) => restic.run([...RESTORE, `--target=${directory}`, `${id}:/${name}`]);
-  if (!isFiles(kind)) {
+  if (isDump(kind)) {
     await restore('');
     return dumpName(config);
   }

@@ -5,10 +5,6 @@ import type { Database } from './database.ts';
 import { Mysql } from './mysql.ts';
 import { Postgres } from './postgres.ts';
 
-export function isFiles(kind: string): boolean {
-  return kind === 'volumes' || kind === 'sqlite';
-}
-
 /** Returns undefined for a source that consists of files. */
 export function databaseOf(source: Source, options: ProgramOptions): Database | undefined {
   if (source.kind === 'postgres') return new Postgres(source, options);

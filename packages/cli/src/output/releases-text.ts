@@ -1,4 +1,5 @@
 import type { Release } from '@rollcall/deploy';
+import { timeText } from '@rollcall/schedule';
 import { type Paint, table } from './text.ts';
 
 /** A release without its variables and secrets. `rollcall releases --json` prints a list of these. */
@@ -31,7 +32,7 @@ export function releasesText(releases: readonly ReleaseLine[], paint: Paint): st
     return [
       [
         isCurrent ? paint('green', `${number} (current)`) : String(number),
-        `${createdAt.slice(0, 19).replace('T', ' ')} UTC`,
+        timeText(Date.parse(createdAt)),
         commit ?? '-',
         first,
       ],

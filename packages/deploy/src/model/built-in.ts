@@ -3,6 +3,8 @@ import { createHash } from 'node:crypto';
 import * as v from 'valibot';
 import { serviceVariable } from './service-variables.ts';
 
+export { isDump } from '@rollcall/backup';
+
 /** What a backup node saves. The certificates have no service, but are listed like one. */
 export const backupEntry = v.object({
   service: v.string(),
@@ -10,10 +12,6 @@ export const backupEntry = v.object({
 });
 
 export type BackupEntry = v.InferOutput<typeof backupEntry>;
-
-export function isDump(kind: BackupEntry['kind']): boolean {
-  return kind === 'postgres' || kind === 'mysql' || kind === 'custom';
-}
 
 /** Returns a valid service name that is not taken, preferably the wanted one. */
 export function builtInName(wanted: string, taken: readonly string[]): string {

@@ -6,6 +6,7 @@ import type { Cluster } from '../cluster/cluster.ts';
 import { halfReplaced } from '../cluster/overview/unfinished.ts';
 import type { DeployContext } from '../context.ts';
 import { all } from '../model/async.ts';
+import { isDump } from '../model/built-in.ts';
 import { type FoundContainer, isLive, isPlaceholder } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
 import { leavingContainers } from '../model/labels.ts';
@@ -17,7 +18,7 @@ import type { History } from '../releases/history.ts';
 import { type DataOwner, databaseMounts, locationsOf, planParts } from './parts.ts';
 import type { DesiredRestore } from './plan.ts';
 import type { Part, RestoreRecord, Writer } from './record.ts';
-import { holdsDump, type RestoreTarget } from './stage.ts';
+import type { RestoreTarget } from './stage.ts';
 import { keptName } from './swap.ts';
 import { findWriters, rejectOtherWriters, type WriterWorkload } from './writers.ts';
 
@@ -97,7 +98,7 @@ export async function ownersOf(
         return { service: snapshot.service, mounts, data: mounts };
       }
       const owner = fileOwner(workload, await mountsOf(workload));
-      if (!holdsDump(snapshot))
+      if (!isDump(snapshot.kind))
         return { ...owner, data: owner.data.filter(({ path }) => path in dataVolumes(workload.spec)) };
       const { spec, imageId = spec.image } = workload;
       const [volumes, variables = {}] = await Promise.all([

@@ -1,8 +1,10 @@
 /** The steps of a restore. See docs/internals/restore.md. */
 import type { SwapReport } from '@rollcall/backup';
+import { timeText } from '@rollcall/schedule';
 import { runBackupProgram } from '../backups/program.ts';
 import { finishJobs } from '../execute/job.ts';
 import type { StepContext } from '../execute/step-context.ts';
+import { isDump } from '../model/built-in.ts';
 import { hasSchedule } from '../model/schedule.ts';
 import { type Change, otherChange } from '../plan/changes.ts';
 import type { DesiredApp } from '../plan/desired.ts';
@@ -11,7 +13,7 @@ import { call, type Operation, type Step } from '../plan/steps.ts';
 import { type Risk, riskyChanges } from '../risks/risk.ts';
 import { markRestore, type RestoreRecord, removeScratch, SCRATCH_LABEL } from './record.ts';
 import { commit, discard, goBack, goBackUnlessServing, resume, tolerating, undoneBy } from './settle.ts';
-import { holdsDump, type RestoreTarget, stage, withNewData } from './stage.ts';
+import { type RestoreTarget, stage, withNewData } from './stage.ts';
 import { createKept, runSwap, type StagedPart, stagedFromKept } from './swap.ts';
 import { isRouted, rejectOtherWriters, startWriters, stopWriters, type WriterWorkload } from './writers.ts';
 
@@ -28,7 +30,7 @@ export interface DesiredRestore {
 }
 
 export function snapshotText({ id, time }: RestoreTarget['snapshot']): string {
-  return `snapshot ${id.slice(0, 8)} of ${time.slice(0, 19).replace('T', ' ')} UTC`;
+  return `snapshot ${id.slice(0, 8)} of ${timeText(Date.parse(time))}`;
 }
 
 export function snapshotChange(action: string, { snapshot }: RestoreTarget): Change {
@@ -167,6 +169,6 @@ async function stageAll(
     summaries?.set(service, summary);
     context.progress.done(service, 'restored into scratch volumes');
   }
-  const dumped = targets.flatMap(({ snapshot }) => (holdsDump(snapshot) ? snapshot.service : []));
+  const dumped = targets.flatMap(({ snapshot }) => (isDump(snapshot.kind) ? snapshot.service : []));
   return await withNewData(staged, dumped, context);
 }

@@ -4,6 +4,7 @@ import type { Snapshot } from '@rollcall/backup';
 import { runBackupProgram } from '../backups/program.ts';
 import { repositorySpec } from '../backups/spec.ts';
 import type { StepContext } from '../execute/step-context.ts';
+import { isDump } from '../model/built-in.ts';
 import type { Environment, Spec } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
 import { volumeSource } from '../model/mounts.ts';
@@ -20,8 +21,6 @@ export interface RestoreTarget {
   readonly backup: Workload;
   readonly snapshot: Snapshot;
 }
-
-export const holdsDump = ({ kind }: Snapshot) => kind !== 'volumes' && kind !== 'sqlite';
 
 /** @param parts those of the target's service */
 export async function stage(
@@ -60,7 +59,7 @@ export async function stage(
     [id],
     fetcher,
   );
-  if (!workload || !holdsDump(snapshot))
+  if (!workload || !isDump(snapshot.kind))
     return {
       ...fetched,
       parts: parts.map((part) => ({ ...part, staged: { volume: download, path: part.path } })),
