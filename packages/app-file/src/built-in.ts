@@ -26,7 +26,7 @@ export async function builtInWorkloads(
   const taken = [...specs, ...unlisted].flatMap(({ service }) => service ?? []);
   const builtIns = [
     ...(await backupServices(app, project, specs, taken)),
-    ...monitorServices(app, specs, taken),
+    ...(await monitorServices(app, project, specs, taken)),
   ];
   const resolved = await Promise.all(builtIns.map((each) => resolve(each, cluster)));
   return {

@@ -1,5 +1,6 @@
 import * as v from 'valibot';
 import { WEBHOOK_FORMATS } from './webhook/formats.ts';
+import type { Webhook } from './webhook/webhook.ts';
 
 /** A secret, because the URLs are credentials. */
 export const MONITOR_CONFIG_FILE = '/run/secrets/rollcall-monitor';
@@ -12,6 +13,8 @@ const configSchema = v.object({
   app: v.string(),
   webhook: v.optional(v.object({ url, format: v.picklist(WEBHOOK_FORMATS) })),
   heartbeat: v.optional(url),
+  /** PEM certificates that both URLs may use in addition to the public CAs. */
+  ca: v.optional(v.string()),
   /** The time between two checks. Most other times are multiples of it. */
   intervalMs: v.optional(v.pipe(v.number(), v.integer(), v.minValue(100), v.maxValue(60_000)), 10_000),
 });
@@ -25,4 +28,8 @@ export function parseConfig(text: string): Config {
   if (parsed.success) return parsed.output;
   const key = v.getDotPath(parsed.issues[0]);
   throw new Error(`${MONITOR_CONFIG_FILE} ${key ? `has no valid "${key}"` : 'is not a JSON object'}`);
+}
+
+export function webhookOf({ webhook, ca }: MonitorConfig): Webhook | undefined {
+  return webhook && { ...webhook, ca };
 }

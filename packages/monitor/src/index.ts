@@ -1,4 +1,10 @@
-export { MONITOR_CONFIG_FILE, MONITOR_DIRECTORY, type MonitorConfig, parseConfig } from './config.ts';
+export {
+  MONITOR_CONFIG_FILE,
+  MONITOR_DIRECTORY,
+  type MonitorConfig,
+  parseConfig,
+  webhookOf,
+} from './config.ts';
 export {
   type Expected,
   MONITOR_PROGRAM,

@@ -42,6 +42,7 @@ export class Monitor {
   #quietUntil: number;
   /** A command may begin and end between two checks. */
   #wasQuiet = false;
+  #unaffected: readonly string[] = [];
   #heartbeatFailure: Problem | undefined;
 
   constructor(context: Context<unknown>, config: Config, store: Store) {
@@ -69,10 +70,17 @@ export class Monitor {
     await this.#outbox.close();
   }
 
-  async take({ quietSeconds, expected, backups = {}, event }: MonitorRequest): Promise<void> {
+  async take({
+    quietSeconds,
+    unaffected = [],
+    expected,
+    backups = {},
+    event,
+  }: MonitorRequest): Promise<void> {
     if (quietSeconds !== undefined) {
       this.#quietUntil = steadyNow() + quietSeconds * 1000;
       this.#wasQuiet = true;
+      this.#unaffected = unaffected;
     }
     // The sooner a new container is seen to be a server, the sooner its exit counts.
     if (expected) this.#nextAt = 0;
@@ -116,6 +124,7 @@ export class Monitor {
     const { state, memory, notices } = judge(this.#store.state, this.#memory, {
       seen: { now: Date.now(), nodes, containers, disks: disks.flatMap((disk) => disk ?? []) },
       isQuiet: wasQuiet || this.#wasQuiet || steadyNow() < this.#quietUntil,
+      unaffected: this.#unaffected,
       intervalMs: this.#config.intervalMs,
     });
     this.#nodes = nodes;
@@ -130,9 +139,9 @@ export class Monitor {
   }
 
   async #sendHeartbeat(signal: AbortSignal): Promise<void> {
-    const { heartbeat } = this.#config;
+    const { heartbeat, ca } = this.#config;
     if (heartbeat === undefined) return;
-    const delivery = await ping(heartbeat);
+    const delivery = await ping({ url: heartbeat, ca });
     if (!signal.aborted)
       this.#heartbeatFailure = failureAfter(delivery, this.#heartbeatFailure, 'heartbeat', this.#context.log);
   }

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { type Log, OneAtATime } from '@rollcall/membership';
-import type { Config } from './config.ts';
+import { type Config, webhookOf } from './config.ts';
 import { digestOf } from './file-store.ts';
 import { firing, type Notice } from './judge/incidents.ts';
 import type { Problem } from './protocol.ts';
@@ -75,7 +75,7 @@ export class Outbox {
   }
 
   async #deliver(): Promise<void> {
-    const { webhook } = this.#config;
+    const webhook = webhookOf(this.#config);
     const store = this.#store;
     for (;;) {
       const [message] = store.state.outbox;

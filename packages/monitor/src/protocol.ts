@@ -31,6 +31,8 @@ export const expectedSchema = v.object({
   services: v.array(v.variant('kind', [nodeService, plainService])),
   /** In a cluster of several hosts, each has one balancer. */
   balancers: v.array(v.object({ node: v.string(), host: v.optional(v.string()) })),
+  /** The balancers of drained hosts. They may stop, and do not make up for a lost host. */
+  spareBalancers: v.optional(names),
   /** The monitor's own host, in a cluster of several. */
   host: v.optional(v.string()),
 });
@@ -38,6 +40,8 @@ export const expectedSchema = v.object({
 export const requestSchema = v.object({
   /** A command is changing the app, so restarts are normal for this long. Repeat it to extend it; 0 ends it. */
   quietSeconds: v.optional(v.pipe(v.number(), v.minValue(0), v.maxValue(QUIET_SECONDS_MAX))),
+  /** The IDs of the containers to which `quietSeconds` does not apply. */
+  unaffected: v.optional(names),
   /** Everything that should be running. */
   expected: v.optional(expectedSchema),
   /** When backups succeeded outside their schedule, by the service of the backup node. */

@@ -179,6 +179,21 @@ test('a dead monitor shows in ps, and a deploy starts it again', async () => {
   await inbox.expectSilence();
 });
 
+test('a database that stops during the deploy of another service is reported at once', async () => {
+  const webNodes = () => server.docker('ps', '-q', '--filter', 'label=rollcall.service=web');
+  const old = await webNodes();
+  const interruptDatabase = async () => {
+    await until('a new web node', webNodes, { accept: (now) => now !== old });
+    await server.docker('stop', `${app.name}-db1`);
+    await inbox.expect(/^firing down: db is down/);
+    await server.docker('start', `${app.name}-db1`);
+    await inbox.expect(/^resolved down: db/);
+  };
+  await app.set({ VERSION: '3' });
+  await Promise.all([app.succeed('deploy --watch 90'), interruptDatabase()]);
+  await inbox.expect(/^succeeded deploy: The deploy of web finished/);
+});
+
 test('an empty URL is a risk to confirm', async () => {
   await app.set({ WEBHOOK: '' });
   expect(await app.succeed('deploy --dry-run')).toMatch(

@@ -18,7 +18,12 @@ class Monitored extends Simulation {
 }
 
 const { exec } = MemoryNodes.prototype;
-let requests: { quietSeconds?: number; event?: { text: string }; expected?: { services: object[] } }[];
+let requests: {
+  quietSeconds?: number;
+  unaffected?: string[];
+  event?: { text: string };
+  expected?: { services: object[] };
+}[];
 let response: object;
 
 beforeEach(() => {
@@ -79,6 +84,36 @@ it('a new configuration replaces the monitor without a warning about its volume'
 it('a long deploy renews its quiet time', async () => {
   await (await deployed()).succeed('deploy 2 --watch 70');
   expect(quietTimes()).toMatch(/^(90,){3,}0$/);
+});
+
+it('a database keeps its alerts during commands that stop no plain container', async () => {
+  const simulation = await deployed((version) => ({
+    ...APPS['a web app with a migration'](version),
+    db: { image: 'postgres:17' },
+    client: { image: 'postgres:17', depends_on: { web: { condition: 'service_started' } } },
+  }));
+  const { id } = simulation.host.get('shop-db1');
+  const unaffectedBy = async (line: string) => {
+    requests = [];
+    await simulation.succeed(line);
+    return [...new Set(requests.filter((each) => each.quietSeconds).map((each) => `${each.unaffected}`))];
+  };
+  for (const line of ['deploy 2 --watch 70', 'restart web', 'rollback'])
+    expect(await unaffectedBy(line), line).toEqual([id]);
+  for (const line of ['restart db', 'restart client']) expect(await unaffectedBy(line), line).toEqual(['']);
+});
+
+it.each([
+  [{ network_mode: 'host' }, 'db is not monitored'],
+  [{ expose: ['3306'] }, 'when db exits, but not when it hangs'],
+  [{ expose: ['5432'], healthcheck: { test: ['CMD', 'true'] } }, 'ports of db, but not its healthcheck'],
+])('only the deploy that creates a container with %j reports what is not monitored', async (keys, note) => {
+  const simulation = await deployed((version) => ({
+    ...APPS['a web app with a migration'](version),
+    db: { image: 'postgres:17', ...keys },
+  }));
+  await simulation.succeed('deploy 2');
+  expect(simulation.transcript.split(note)).toHaveLength(2);
 });
 
 it("the quiet time is over before the wait for a worker's last job", async () => {

@@ -19,12 +19,9 @@ import {
   scheduleVariables,
 } from '@rollcall/deploy';
 import { certificatesVolume } from '@rollcall/drivers';
-import { readTextIfPresent } from '@rollcall/templating/files';
+import { type Content, contentOrFile, type Files, PEM_CERTIFICATE } from '../content-or-file.ts';
 import type { App, BuiltIn } from '../file/app.ts';
-import { EXTENSION } from '../file/extension.ts';
-import type { Project } from '../file/project.ts';
 import { withoutEmpty } from '../file/values.ts';
-import { localPath } from '../mounts/sources.ts';
 import { type BackupKeys, CERTIFICATES } from './keys.ts';
 
 const DEFAULT_SCHEDULE = '0 3 * * *';
@@ -32,8 +29,6 @@ const DEFAULT_KEEP = { daily: 7, weekly: 4, monthly: 6 };
 const DEFAULT_TIMEOUT_SECONDS = 6 * 3600;
 /** restic needs this time to remove its lock. */
 const GRACE_SECONDS = 30;
-
-type Files = Pick<Project, 'directory' | 'reject'>;
 
 /**
  * @param specs those of the app's services
@@ -115,22 +110,17 @@ function namedSource(kind: Exclude<Source['kind'], 'custom'>, target: Spec): Sou
 }
 
 async function readRepository(keys: BackupKeys, project: Files): Promise<RepositoryConfig> {
-  const read = async (key: 'ssh-key' | 'known-hosts' | 'ca', content: RegExp, what: string) => {
-    const value = keys[key]?.trim();
-    if (!value) return undefined;
-    const text = content.test(value)
-      ? value
-      : ((await readTextIfPresent(localPath(value, project.directory)).catch(() => '')) ?? '');
-    const reason = `must be ${what}, or the path of a readable file with that content`;
-    if (!content.test(text)) project.reject([{ path: [EXTENSION, 'backup', key], reason }]);
-    return text.trim();
-  };
+  const read = (key: 'ssh-key' | 'known-hosts' | 'ca', content: Content) =>
+    contentOrFile(keys[key], ['backup', key], content, project);
   const { repository: location = '', password = '', environment } = keys;
   const optional = {
     environment,
-    sshKey: await read('ssh-key', /-BEGIN [A-Z ]*PRIVATE KEY-/, 'a private key'),
-    knownHosts: await read('known-hosts', /\S[ \t]+\S+[ \t]+AAAA/, 'the output of ssh-keyscan'),
-    ca: await read('ca', /-BEGIN CERTIFICATE-/, 'a PEM certificate'),
+    sshKey: await read('ssh-key', { pattern: /-BEGIN [A-Z ]*PRIVATE KEY-/, what: 'a private key' }),
+    knownHosts: await read('known-hosts', {
+      pattern: /\S[ \t]+\S+[ \t]+AAAA/,
+      what: 'the output of ssh-keyscan',
+    }),
+    ca: await read('ca', PEM_CERTIFICATE),
   };
   return { location, password, ...withoutEmpty(optional) };
 }

@@ -10,6 +10,7 @@ import {
   type Spec,
 } from '@rollcall/deploy';
 import { formatOf, type MonitorConfig } from '@rollcall/monitor';
+import { contentOrFile, type Files, PEM_CERTIFICATE } from '../content-or-file.ts';
 import type { App, BuiltIn } from '../file/app.ts';
 
 function hasMonitor({ cluster: { notify, backup } }: App): boolean {
@@ -17,13 +18,19 @@ function hasMonitor({ cluster: { notify, backup } }: App): boolean {
 }
 
 /** @param specs those of the file's services */
-export function monitorServices(app: App, specs: readonly Spec[], taken: readonly string[]): BuiltIn[] {
+export async function monitorServices(
+  app: App,
+  project: Files,
+  specs: readonly Spec[],
+  taken: readonly string[],
+): Promise<BuiltIn[]> {
   if (!hasMonitor(app)) return [];
-  const { url, format, heartbeat, interval } = app.cluster.notify ?? {};
+  const { url, format, heartbeat, ca, interval } = app.cluster.notify ?? {};
   const config: MonitorConfig = {
     app: app.name,
     webhook: url ? { url, format: format || formatOf(url) } : undefined,
     heartbeat: heartbeat || undefined,
+    ca: url || heartbeat ? await contentOrFile(ca, ['notify', 'ca'], PEM_CERTIFICATE, project) : undefined,
     intervalMs: interval,
   };
   const plain = specs.filter((spec) =>

@@ -25,10 +25,9 @@ export async function readExpected(
     hosts?.primary(),
     hosts?.inService(),
   ]);
-  const reachable = findMonitor(cluster)?.networks ?? [];
   const lasting = allContainers(cluster)
     .filter((each) => !isPlaceholder(each) && !isMonitor(each) && !each.spec?.isJob && !finished.has(each.id))
-    .filter(({ role, networks }) => role !== 'plain' || networks.some((name) => reachable.includes(name)));
+    .filter((each) => each.role !== 'plain' || isReachable(each, cluster));
   // Of the containers in one slot, only one is meant to run.
   const runningLast = lasting.toSorted(
     (a, b) => Number(a.state === 'running') - Number(b.state === 'running'),
@@ -55,7 +54,17 @@ export async function readExpected(
     node: balancers.find((each) => each.host === name)?.node ?? name,
     host: name,
   }));
-  return { services, balancers: onHosts ?? balancers.map(({ node }) => ({ node })), host };
+  const spare = members && balancers.filter((each) => each.host && !members.includes(each.host));
+  return {
+    services,
+    balancers: onHosts ?? balancers.map(({ node }) => ({ node })),
+    spareBalancers: spare?.map(({ node }) => node),
+    host,
+  };
+}
+
+export function isReachable({ networks }: FoundContainer, cluster: Cluster): boolean {
+  return networks.some((name) => findMonitor(cluster)?.networks.includes(name));
 }
 
 /** A container that something else has removed, such as a prune, stays expected until a command decides otherwise. */

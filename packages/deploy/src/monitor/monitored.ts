@@ -1,6 +1,6 @@
 /** Keeps the monitor informed while a command changes its app. Nothing here makes the command fail. */
 import { randomUUID } from 'node:crypto';
-import { parseConfig, type post, type Webhook } from '@rollcall/monitor';
+import { type MonitorRequest, parseConfig, type post, type Webhook, webhookOf } from '@rollcall/monitor';
 import { pendingRelease } from '../cluster/pending.ts';
 import type { DriverContext } from '../driver.ts';
 import { execute } from '../execute/execute.ts';
@@ -10,9 +10,11 @@ import type { CheckedPlan } from '../plan/checked-plan.ts';
 import type { DesiredApp } from '../plan/desired.ts';
 import { History } from '../releases/history.ts';
 import { type Announcement, announcementOf, type CommandEvent, eventOf } from './announcement.ts';
+import { newBlindSpots } from './blind-spots.ts';
 import { askMonitor, deployedConfig, findMonitor } from './client.ts';
 import { readExpected, withLost } from './expected.ts';
 import { isMonitor, MONITOR_SECRET } from './spec.ts';
+import { unaffectedIds } from './unaffected.ts';
 
 /** If the command is killed, alerts resume after this time. */
 const QUIET_SECONDS = 90;
@@ -46,8 +48,9 @@ export async function executeMonitored(
 
   const context = { ...outer, succeededBackups: {} };
   const ended = new AbortController();
-  await askMonitor({ quietSeconds: QUIET_SECONDS }, context, context.clock);
-  const renewing = renewQuiet(context, ended.signal);
+  const quiet = { quietSeconds: QUIET_SECONDS, unaffected: await unaffectedIds(plan, outer).catch(() => []) };
+  await askMonitor(quiet, context, context.clock);
+  const renewing = renewQuiet(quiet, context, ended.signal);
   const end = async (error?: unknown) => {
     if (ended.signal.aborted) return;
     ended.abort();
@@ -70,13 +73,13 @@ export async function executeMonitored(
   await end();
 }
 
-async function renewQuiet(context: DriverContext, ended: AbortSignal): Promise<void> {
+async function renewQuiet(quiet: MonitorRequest, context: DriverContext, ended: AbortSignal): Promise<void> {
   const { clock, read } = context;
   for (;;) {
     await clock.sleep(RENEWAL_MS, ended).catch(() => undefined);
     if (ended.aborted) return;
     // The command may have replaced the monitor.
-    await askMonitor({ quietSeconds: QUIET_SECONDS }, await read().catch(() => context), clock);
+    await askMonitor(quiet, await read().catch(() => context), clock);
   }
 }
 
@@ -98,6 +101,7 @@ async function conclude(outcome: Outcome, context: MonitoredContext): Promise<vo
       msg`the monitor did not respond, so its alerts may be wrong or missing. Run ${suggest('deploy')}.`,
     );
   if (!event) return;
+  if (expected) for (const text of newBlindSpots(context, cluster, expected)) progress.note(text);
   for (const { kind, text } of status?.problems ?? [])
     if (['webhook', 'heartbeat'].includes(kind)) progress.warn(text);
   // A deploy may fail before it has given the webhook to a monitor.
@@ -116,7 +120,7 @@ async function readResult({ desired, error }: Outcome, { driver, clock }: Driver
   const found = findMonitor(cluster) && (await readExpected(cluster, current, driver.hosts));
   return {
     cluster,
-    webhook: config?.webhook,
+    webhook: config && webhookOf(config),
     expected: found && withLost(found, before?.expected ?? found, desired, cluster),
     release: pendingRelease(cluster) === undefined ? current : undefined,
   };
@@ -124,7 +128,7 @@ async function readResult({ desired, error }: Outcome, { driver, clock }: Driver
 
 function desiredWebhook({ workloads, secrets }: DesiredApp): Webhook | undefined {
   const config = secrets?.get(workloads?.find(isMonitor)?.spec.secrets?.[MONITOR_SECRET] ?? '');
-  return config && parseConfig(String(config)).webhook;
+  return config && webhookOf(parseConfig(String(config)));
 }
 
 async function postDirectly(

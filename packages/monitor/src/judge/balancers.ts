@@ -1,8 +1,17 @@
 /** Whether clients reach the app: its balancers, their hosts, the holders and the gateway. */
 import type { Observation, SeenNode } from '../observe/observation.ts';
 import type { Expected } from '../protocol.ts';
+import type { State } from '../state.ts';
 import { type Crashes, judgeCrashes } from './crashes.ts';
-import { type Fault, type Finding, type Findings, isFault, OUTAGE_DELAY, worstOf } from './finding.ts';
+import {
+  excused,
+  type Fault,
+  type Finding,
+  type Findings,
+  isFault,
+  OUTAGE_DELAY,
+  worstOf,
+} from './finding.ts';
 
 export function balancersOf({ nodes }: Observation): SeenNode[] {
   return nodes.filter(({ tags }) => tags.role === 'balancer');
@@ -10,10 +19,18 @@ export function balancersOf({ nodes }: Observation): SeenNode[] {
 
 /** Whether no balancer is gone. One that is gone may have been the only witness of a problem. */
 export function hasAllBalancers(expected: Expected, seen: Observation): boolean {
-  return balancersOf(seen).length >= expected.balancers.length;
+  return withoutSpare(balancersOf(seen), expected).length >= expected.balancers.length;
 }
 
-export function judgeBalancers(expected: Expected, seen: Observation, crashes: Crashes): Findings {
+function withoutSpare(balancers: readonly SeenNode[], { spareBalancers = [] }: Expected): SeenNode[] {
+  return balancers.filter(({ name }) => !spareBalancers.includes(name));
+}
+
+export function judgeBalancers(
+  { expected, incidents }: State,
+  seen: Observation,
+  crashes: Crashes,
+): Findings {
   if (expected.balancers.length === 0) return [];
   const live = balancersOf(seen);
   // A custom template may have no dashboard, and a balancer with a full disk is unhealthy but still serves.
@@ -23,17 +40,23 @@ export function judgeBalancers(expected: Expected, seen: Observation, crashes: C
   );
   const loop = worstOf(live.map(({ name }) => judgeCrashes('A balancer', name, crashes)));
   const stability = isFault(loop) ? { ...loop, subject: undefined } : loop;
+  const lost = shortage(expected, withoutSpare(working, expected));
   const closed = live.flatMap(({ report }) => report?.closed ?? []);
+  // On a host that returns, the balancer may start before the holders and the gateway.
+  const isReturning = incidents.some(({ kind }) => kind === 'host') && hasAllBalancers(expected, seen);
   return [
     ['balancers:all', working.length === 0 ? ALL_DOWN : 'good'],
-    ['balancers:some', working.length === 0 ? 'unknown' : (shortage(expected, working) ?? stability)],
+    ['balancers:some', working.length === 0 ? 'unknown' : (lost ?? stability)],
     [
       'closed',
       hasAllBalancers(expected, seen) && live.every(({ report }) => report?.closed) ? 'good' : 'unknown',
     ],
     ...closed.map(
       ({ kind, name }) =>
-        [`closed:${kind} ${name}`, { ...closure(kind, name), delay: OUTAGE_DELAY }] as const,
+        [
+          `closed:${kind} ${name}`,
+          excused({ ...closure(kind, name), delay: OUTAGE_DELAY }, isReturning),
+        ] as const,
     ),
   ];
 }

@@ -18,12 +18,12 @@ interface History {
 /** By the name of the node or container. */
 export type Crashes = ReadonlyMap<string, History>;
 
-/** @param isQuiet a command is changing the app, so restarts do not count */
+/** @param isQuiet whether a command explains the restarts of a node or container */
 export function nextCrashes(
   before: Crashes,
   expected: Expected,
   seen: Observation,
-  isQuiet: boolean,
+  isQuiet: (name: string) => boolean,
 ): Crashes {
   const next = new Map<string, History>();
   for (const [name, history] of before) {
@@ -32,7 +32,7 @@ export function nextCrashes(
       next.set(name, { ...history, ages, absence: history.absence + 1 });
   }
   const note = (name: string, hasCrashed: boolean, marks?: Pick<History, 'boot' | 'lastCrash'>) => {
-    const ages = [...(hasCrashed && !isQuiet ? [0] : []), ...(next.get(name)?.ages ?? [])];
+    const ages = [...(hasCrashed && !isQuiet(name) ? [0] : []), ...(next.get(name)?.ages ?? [])];
     next.set(name, { ...marks, ages: ages.slice(0, SLOW_LOOP.crashes), absence: 0 });
   };
   for (const { name, tags, report } of seen.nodes) {

@@ -51,7 +51,11 @@ export function advance(open: readonly Incident[], before: Streaks, list: Findin
     step.incidents.push(incident);
     step.notices.push(firing(incident));
   }
-  return step;
+  // Two problems can have the same end, such as a disk that was nearly full and then full.
+  return {
+    ...step,
+    notices: [...new Map(step.notices.map((each) => [JSON.stringify(each), each])).values()],
+  };
 }
 
 function started(key: string, fault: Fault, ended: Streaks['ended'], since: number): Incident {

@@ -61,7 +61,7 @@ const db = (state: SeenContainer['state'], more: Partial<SeenContainer> = {}) =>
   containers: new Map([['id', { state, hasExited: false, uptime: 1, starts: 1, ...more }]]),
 });
 
-type Scene = Partial<Observation> & { readonly isQuiet?: boolean };
+type Scene = Partial<Observation> & { readonly isQuiet?: boolean; readonly unaffected?: string[] };
 
 class Timeline {
   state: State;
@@ -76,11 +76,16 @@ class Timeline {
   pass(checks: number, scene: Scene | ((check: number) => Scene) = {}): string[] {
     return Array.from({ length: checks }).flatMap((_, check) => {
       this.#now += 10_000;
-      const { isQuiet = false, ...given } = typeof scene === 'function' ? scene(check) : scene;
+      const {
+        isQuiet = false,
+        unaffected = [],
+        ...given
+      } = typeof scene === 'function' ? scene(check) : scene;
       const seen = { now: this.#now, nodes: [], containers: new Map(), disks: [disk(50)], ...given };
       const { state, memory, notices } = judge(this.state, this.#memory, {
         seen,
         isQuiet,
+        unaffected,
         intervalMs: 10_000,
       });
       [this.state, this.#memory] = [state, memory];
@@ -138,6 +143,15 @@ describe('a service', () => {
     const app = new Timeline({ services: [WEB] });
     expect(app.pass(29 * MINUTE, { isQuiet: true })).toEqual([]);
     expect(app.pass(MINUTE, { isQuiet: true })).toEqual(['firing down web']);
+  });
+
+  it.each([
+    ['id', db('stopped'), ['firing down db']],
+    ['id', db('responding', { hasExited: true }), ['firing crash-loop db']],
+    ['successor', db('stopped', { hasExited: true }), []],
+  ])('is judged during a command that leaves its container alone (%#)', (id, seen, messages) => {
+    const app = new Timeline({ services: [WEB, DB] });
+    expect(app.pass(MINUTE, { ...seen, isQuiet: true, unaffected: [id] })).toEqual(messages);
   });
 
   const server = (up: boolean) =>
@@ -354,6 +368,31 @@ it('a disk that stays nearly full hides neither another host nor its own end', (
   expect(app.pass(HOUR, scene(9, 50))).toEqual(['firing disk one']);
   expect(app.pass(MINUTE, scene(9, 5))).toEqual(['firing disk two']);
   expect(app.pass(MINUTE, scene(0.9, 0))).toEqual(['firing disk one']);
+});
+
+it('a disk that was nearly full and then full has one end', () => {
+  const app = new Timeline({});
+  expect(app.pass(2 * HOUR, (check) => ({ disks: [disk(check < HOUR ? 9 : 0)] }))).toHaveLength(2);
+  expect(app.pass(HOUR)).toEqual(['resolved disk']);
+});
+
+it('a drained host may stop, and does not hide a lost one', () => {
+  const app = new Timeline({ ...HOSTS, spareBalancers: ['ha3'] });
+  expect(app.pass(HOUR, { nodes: [balancer('ha'), balancer('ha2')] })).toEqual([]);
+  expect(app.pass(MINUTE, { nodes: [balancer('ha'), balancer('ha3')] })).toEqual(['firing host two']);
+});
+
+it('a host whose containers are replaced on its return has one start and one end', () => {
+  const app = new Timeline(HOSTS);
+  const pass = (checks: number, ...nodes: SeenNode[]) =>
+    app.pass(checks, { nodes: [balancer('ha'), ...nodes] });
+  expect([
+    ...pass(HOUR),
+    ...pass(2, balancer('ha2')),
+    ...pass(MINUTE),
+    ...pass(MINUTE, balancer('new', {}, { closed: [{ kind: 'name', name: 'web' }] })),
+    ...pass(HOUR, balancer('new')),
+  ]).toEqual(['firing host two', 'resolved host two']);
 });
 
 it('a balancer that accepts no clients is down', () => {

@@ -1,6 +1,6 @@
 /** Decides what an observation means. Nothing in this directory does I/O or reads a clock. */
 import type { Observation } from '../observe/observation.ts';
-import type { NodeService } from '../protocol.ts';
+import { containersOf, type NodeService } from '../protocol.ts';
 import { type State, withBackups } from '../state.ts';
 import { hasAllBalancers, judgeBalancers } from './balancers.ts';
 import { judgeCertificates } from './certificates.ts';
@@ -31,6 +31,8 @@ export interface Check {
   readonly seen: Observation;
   /** A command is changing the app, or the host has just started. */
   readonly isQuiet: boolean;
+  /** The IDs of the containers that the command leaves alone. */
+  readonly unaffected: readonly string[];
   readonly intervalMs: number;
 }
 
@@ -39,15 +41,19 @@ export function judge(
   memory: Memory,
   check: Check,
 ): { state: State; memory: Memory; notices: Notice[] } {
-  const { seen, isQuiet } = check;
+  const { seen, isQuiet, unaffected } = check;
   const state = { ...before, ...classifyContainers(before, seen), backups: lastBackups(before, seen) };
   const { expected } = state;
-  const crashes = nextCrashes(memory.crashes, expected, seen, isQuiet);
-  const availability = [...judgeServices(state, seen, crashes), ...judgeBalancers(expected, seen, crashes)];
+  const watched = containersOf(expected).filter(({ id }) => unaffected.includes(id));
+  const isQuietFor = (name: string) => isQuiet && !watched.some((each) => each.name === name);
+  const crashes = nextCrashes(memory.crashes, expected, seen, isQuietFor);
+  const availability = judgeServices(state, check, crashes);
+  const entry = judgeBalancers(state, seen, crashes);
   const calmMs = nextCalm(memory.calmMs, state, availability, check);
   const findings: Findings = [
     ...judgeDisks(state, seen),
-    ...availability.map(([key, finding]) => [key, excused(finding, isQuiet)] as const),
+    ...availability,
+    ...entry.map(([key, finding]) => [key, excused(finding, isQuiet)] as const),
     ...[...calmMs].map(([service, ms]) => [`errors:${service}`, judgeErrors(service, ms, seen)] as const),
     ...ofKind(state, 'job', 'backup').flatMap((job) => judgeJob(job, state, seen)),
     ...judgeCertificates(expected, seen),
@@ -56,7 +62,7 @@ export function judge(
   return { state: { ...state, incidents }, memory: { streaks, crashes, calmMs }, notices };
 }
 
-function judgeServices(state: State, seen: Observation, crashes: Crashes): Findings {
+function judgeServices(state: State, { seen, isQuiet, unaffected }: Check, crashes: Crashes): Findings {
   const { expected } = state;
   const routed = seen.nodes.flatMap((node) => node.state?.services ?? []);
   const hasLostHost = expected.host !== undefined && !hasAllBalancers(expected, seen);
@@ -73,9 +79,12 @@ function judgeServices(state: State, seen: Observation, crashes: Crashes): Findi
       { whole: openKind(state, wholeKey), part: openKind(state, partKey) },
     );
     const inMaintenance = routed.some((each) => each.service === service && each.inMaintenance);
+    const isUnaffected =
+      wanted.kind === 'container' && wanted.containers.every(({ id }) => unaffected.includes(id));
+    const isExcused = isQuiet && !isUnaffected;
     return [
-      [wholeKey, inMaintenance ? 'unknown' : whole],
-      [partKey, inMaintenance ? 'unknown' : excused(part, hasLostHost)],
+      [wholeKey, inMaintenance ? 'unknown' : excused(whole, isExcused)],
+      [partKey, inMaintenance ? 'unknown' : excused(part, isExcused || hasLostHost)],
     ];
   });
 }

@@ -3,13 +3,13 @@ import { ContainerWatch } from './containers.ts';
 import type { ProbeResult } from './probe.ts';
 
 function setUp(result: ProbeResult, servers: string[] = []) {
-  const network = { names: ['own', 'db'], probes: 0 };
+  const network = { names: ['own', 'db'], probes: 0, result };
   const watch = new ContainerWatch(
     {
       lookUp: async (name) => network.names.find((each) => each === name),
       probe: async () => {
         network.probes += 1;
-        return result;
+        return network.result;
       },
     },
     'own',
@@ -23,7 +23,7 @@ it.each<[ProbeResult, string[], number]>([
   ['closes', [], 10],
   ['fails', [], 60],
   ['hangs', [], 1],
-  ['hangs', ['id'], 60],
+  ['hangs', ['id'], 15],
 ])(
   'a port that %s, with the known servers %j, gets %d probes in 60 checks',
   async (result, servers, probes) => {
@@ -51,4 +51,12 @@ it("blames no container while Docker's DNS is down", async () => {
   await check();
   network.names = [];
   expect(await check()).toMatchObject({ state: 'unknown', hasExited: false });
+});
+
+it('probes a frozen server at every check if it is known not to greet', async () => {
+  const { network, check } = setUp('closes', ['id']);
+  await check();
+  network.result = 'hangs';
+  for (let count = 0; count < 60; count += 1) await check();
+  expect(network.probes).toBe(56);
 });

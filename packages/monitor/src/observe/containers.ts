@@ -12,6 +12,8 @@ const CHECKS_PER_PROBE = 6;
 const PORTS_MAX = 8;
 /** These take longer than the minute for which Docker may delay a restart. */
 const SAMPLES_AFTER_EXIT = 300;
+/** A frozen MySQL counts the queued probes once it continues. This keeps those of a year below its limit of 100. */
+const PROBE_BACKOFF = 1.25;
 
 type Container = PlainService['containers'][number];
 
@@ -44,6 +46,8 @@ interface Watched {
   misses: number;
   /** The number of checks for which the last successful probe still counts. */
   validFor: number;
+  /** Set once a probe hangs before any has had a response: the checks since then, and the one that probes again. */
+  hung?: { checks: number; nextProbe: number } | undefined;
   /** The ports that are still worth a probe; undefined for all. */
   ports?: readonly number[] | undefined;
 }
@@ -102,7 +106,7 @@ export class ContainerWatch {
     if (!addresses.at(-1)) return false;
     for (const [index, watched] of all.entries()) {
       if (watched.address && !addresses[index])
-        Object.assign(watched, { hasExited: true, validFor: 0, ports: undefined });
+        Object.assign(watched, { hasExited: true, validFor: 0, ports: undefined, hung: undefined });
       if (!watched.address && addresses[index]) watched.starts += 1;
       watched.misses = addresses[index] ? 0 : watched.misses + 1;
       watched.address = addresses[index];
@@ -111,20 +115,28 @@ export class ContainerWatch {
   }
 
   async #stateOf(watched: Watched, isServer: boolean): Promise<SeenContainer['state']> {
-    const { address, container, ports = container.ports.slice(0, PORTS_MAX) } = watched;
+    const { address, container, hung, ports = container.ports.slice(0, PORTS_MAX) } = watched;
     if (!address) return 'stopped';
     watched.validFor -= 1;
     if (watched.validFor > 0) return 'responding';
+    if (hung) {
+      hung.checks += 1;
+      if (hung.checks < hung.nextProbe) return 'running';
+      hung.nextProbe = hung.checks * PROBE_BACKOFF;
+    }
     const results = await Promise.all(ports.map((port) => this.#network.probe(address, port)));
     if (results.includes('greets')) {
       // MySQL and MariaDB log each greeting that gets no reply, and block the client after `max_connect_errors` of them.
       watched.validFor = Number.POSITIVE_INFINITY;
     } else if (results.includes('closes')) {
       watched.validFor = CHECKS_PER_PROBE;
+      watched.hung = undefined;
       watched.ports = ports.filter((_, index) => results[index] === 'closes');
     } else if (!isServer) {
       // A program that ignores the end of a connection would run out of file descriptors.
       watched.ports = ports.filter((_, index) => results[index] !== 'hangs');
+    } else if (!watched.ports && results.includes('hangs')) {
+      watched.hung ??= { checks: 0, nextProbe: 0 };
     }
     return watched.validFor > 0 ? 'responding' : 'running';
   }

@@ -1,5 +1,7 @@
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { createServer as createHttpsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -46,7 +48,7 @@ test("the URL's own parameters win, and keep their encoding", async () => {
 
 test('a heartbeat is a GET, and does not wait for the body', async () => {
   const { url, requests } = await serve((response) => response.write('endless'));
-  expect(await ping(url)).toEqual({ outcome: 'delivered' });
+  expect(await ping({ url })).toEqual({ outcome: 'delivered' });
   expect(requests).toMatchObject([{ method: 'GET', url: '/secret' }]);
 });
 
@@ -101,4 +103,19 @@ test('a server that never responds times out', async () => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
   onTestFinished(() => void vi.useRealTimers());
   expect(await postTo(url)).toEqual({ outcome: 'temporary', reason: 'it did not respond within 10 s' });
+});
+
+test('a private CA is trusted only if it is configured', async () => {
+  const command =
+    'req -x509 -nodes -newkey ed25519 -keyout - -subj /CN=x -addext subjectAltName=IP:127.0.0.1';
+  const key = execFileSync('openssl', command.split(' '), { encoding: 'utf8', stdio: 'pipe' });
+  const ca = key.slice(key.indexOf('-----BEGIN CERTIFICATE'));
+  const server = createHttpsServer({ key, cert: ca }, (_, response) => response.end());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => server.close().closeAllConnections());
+  const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}/`;
+  expect(await post({ url, ca, format: 'json' }, message)).toEqual({ outcome: 'delivered' });
+  expect(await ping({ url, ca })).toEqual({ outcome: 'delivered' });
+  const untrusted = { outcome: 'temporary', reason: expect.stringContaining('x-rollcall.notify.ca') };
+  expect([await postTo(url), await ping({ url, ca: ca.slice(0, 99) })]).toEqual([untrusted, untrusted]);
 });

@@ -1,7 +1,8 @@
 /** Sends requests to URLs that are secrets. A failure never quotes an error or a response, which may repeat the URL. */
 import { request as httpRequest, type IncomingMessage, STATUS_CODES } from 'node:http';
-import { request as httpsRequest } from 'node:https';
+import { request as httpsRequest, type RequestOptions } from 'node:https';
 import { unescape as percentDecode } from 'node:querystring';
+import { rootCertificates } from 'node:tls';
 import { type Payload, payloadOf, type WebhookFormat } from './formats.ts';
 import type { Message } from './message.ts';
 
@@ -13,9 +14,15 @@ const MAX_RETRY_AFTER_MS = 3_600_000;
 /** The other redirects turn a POST into a GET, and often lead to a login page that responds with 200. */
 const REPEATING_REDIRECTS = [307, 308];
 const TEMPORARY_CLIENT_ERRORS = [408, 425, 429];
+const UNKNOWN_ISSUER = /SELF_SIGNED_CERT|UNABLE_TO_GET_ISSUER_CERT|UNABLE_TO_VERIFY_LEAF_SIGNATURE/;
 
-export interface Webhook {
+interface Receiver {
   readonly url: string;
+  /** PEM certificates to trust in addition to the public CAs. */
+  readonly ca?: string | undefined;
+}
+
+export interface Webhook extends Receiver {
   readonly format: WebhookFormat;
 }
 
@@ -26,24 +33,29 @@ export type Delivery =
   | { readonly outcome: 'permanent'; readonly reason: string };
 
 /** Makes one attempt, and never rejects. */
-export function post({ url, format }: Webhook, message: Message, signal?: AbortSignal): Promise<Delivery> {
-  return deliver(url, payloadOf(format, message), signal);
+export function post(webhook: Webhook, message: Message, signal?: AbortSignal): Promise<Delivery> {
+  return deliver(webhook, payloadOf(webhook.format, message), signal);
 }
 
 /** Requests a heartbeat URL with GET, like `post`. */
-export function ping(url: string, signal?: AbortSignal): Promise<Delivery> {
-  return deliver(url, undefined, signal);
+export function ping(receiver: Receiver, signal?: AbortSignal): Promise<Delivery> {
+  return deliver(receiver, undefined, signal);
 }
 
-async function deliver(address: string, payload?: Payload, outer?: AbortSignal): Promise<Delivery> {
+async function deliver(
+  { url: address, ca }: Receiver,
+  payload?: Payload,
+  outer?: AbortSignal,
+): Promise<Delivery> {
   const timeout = new AbortController();
   const timer = setTimeout(() => timeout.abort(), TIMEOUT_MS);
   const signal = outer ? AbortSignal.any([outer, timeout.signal]) : timeout.signal;
   try {
     let url = withQuery(new URL(address), payload?.query);
     const headers = { 'user-agent': 'Rollcall', ...authorization(url), ...payload?.headers };
+    const options = { headers, signal, ...(ca && { ca: [...rootCertificates, ca] }) };
     for (let redirects = 0; ; redirects += 1) {
-      const response = await send(url, headers, payload?.body, signal);
+      const response = await send(url, payload?.body, options);
       const next = redirects < MAX_REDIRECTS && redirectTarget(url, response);
       if (!next) return outcomeOf(response);
       url = next;
@@ -51,11 +63,17 @@ async function deliver(address: string, payload?: Payload, outer?: AbortSignal):
   } catch (error) {
     const reason = timeout.signal.aborted
       ? `it did not respond within ${TIMEOUT_MS / 1000} s`
-      : `the connection failed (${(error as NodeJS.ErrnoException).code ?? 'unknown error'})`;
+      : connectionFailure(error as NodeJS.ErrnoException);
     return { outcome: 'temporary', reason };
   } finally {
     clearTimeout(timer);
   }
+}
+
+function connectionFailure({ code = 'unknown error' }: NodeJS.ErrnoException): string {
+  return UNKNOWN_ISSUER.test(code)
+    ? `its certificate is not trusted (${code}); for a private CA, set x-rollcall.notify.ca to the root certificate`
+    : `the connection failed (${code})`;
 }
 
 /** The existing parameters keep their encoding, because they may be signed. */
@@ -74,14 +92,9 @@ function authorization({ username, password }: URL): { authorization?: string } 
 }
 
 /** Resolves with the response's head, and discards its body. */
-function send(
-  url: URL,
-  headers: Payload['headers'],
-  body: string | undefined,
-  signal: AbortSignal,
-): Promise<IncomingMessage> {
+function send(url: URL, body: string | undefined, common: RequestOptions): Promise<IncomingMessage> {
   const request = url.protocol === 'https:' ? httpsRequest : httpRequest;
-  const options = { method: body === undefined ? 'GET' : 'POST', headers, signal, agent: false };
+  const options = { method: body === undefined ? 'GET' : 'POST', ...common, agent: false };
   return new Promise((resolve, reject) => {
     request(`${url.origin}${url.pathname}${url.search}`, options, (response) => resolve(response.destroy()))
       .on('error', reject)
