@@ -60,9 +60,7 @@ export const scale = defineCommand({
       dependsOn: [],
       keepsOutdated: true,
     };
-    // New nodes run the template's image, even if its name has moved to another build.
-    const copy = { ...workload, spec: { ...spec, image: imageId } };
-    const guard = guardAt(location, await History.read(found), () => nodeRisks([copy], found, values));
+    const guard = guardAt(location, await History.read(found), () => nodeRisks([workload], found, values));
     const outcome = await change(
       { driver, cluster: found, desired: { workloads: [workload] }, ...guard },
       values,

@@ -1,5 +1,6 @@
 /** Records the state of a cluster as a release. */
 
+import { runningBackups } from '../backups/deployed.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { clearPending, pendingRelease } from '../cluster/pending.ts';
 import { collectSecrets } from '../cluster/secrets.ts';
@@ -179,6 +180,7 @@ async function record(
     containers,
     cluster.engine,
   );
+  const backedUp = runningBackups(cluster).map(({ spec }) => spec.backup.service);
   const release = {
     number,
     createdAt: new Date().toISOString(),
@@ -186,6 +188,7 @@ async function record(
     ...(current && { previous: current.number }),
     changes: releaseChanges(current?.services ?? [], services),
     services,
+    ...(backedUp.length > 0 && { backedUp }),
     secrets: Object.fromEntries([...secrets].map(([version, text]) => [version, text.toString('base64')])),
   };
   await history.add(release);

@@ -52,6 +52,8 @@ export interface Release extends Provenance {
   /** What changed from that one. It never includes the value of a variable, a setting or a secret. */
   readonly changes: readonly string[];
   readonly services: readonly ReleasedService[];
+  /** The services that had backups when it was deployed. */
+  readonly backedUp?: readonly string[];
   /** Maps the version IDs of secrets to their contents in base64. */
   readonly secrets: Readonly<Record<string, string>>;
 }
@@ -86,6 +88,7 @@ export const releaseFile: v.GenericSchema<string, Release> = v.pipe(
         image: v.exactOptional(v.string()),
       }),
     ),
+    backedUp: v.exactOptional(v.array(v.string())),
     secrets: v.record(v.string(), v.string()),
   }),
 );

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Engine } from '../engine/engine.ts';
-import { plainContainer } from '../model/test-containers.ts';
+import { foundContainer, plainContainer } from '../model/test-containers.ts';
 import { planRestoration } from './restore.ts';
 
 it('returns to a stopped database whose successor with another image never started', async () => {
@@ -45,4 +45,27 @@ it("returns a database with a newer image to the release's networks, and keeps t
   expect(differing).toMatchObject([{ service: 'db', action: 'replace' }]);
   expect(notes).toEqual([expect.stringContaining('db has data')]);
   expect(await restore({})).toMatchObject({ workloads: [], obsolete: [], notes });
+});
+
+it.each([
+  ['it had backups', ['db'], [], true],
+  ['the app has gained backups since', [], ['web'], true],
+  ['its backup node is still there', ['db'], ['db'], false],
+  ['the app has no backups', [], [], false],
+])('decides whether to warn about a returning database if %s', async (_, backedUp, running, warns) => {
+  const spec = { image: 'postgres', env: {}, service: 'db', volumes: { '/db': 'data:/db' } };
+  const services = [{ service: 'db', role: 'plain' as const, count: 1, spec, image: 'kept' }];
+  const containers = running.map((service) =>
+    foundContainer('backup1', {
+      service: 'backup',
+      role: 'backend',
+      spec: { image: 'backup', env: {}, isBuiltIn: true, backup: { service, kind: 'volumes' } },
+    }),
+  );
+  const engine = { imageContent: async () => undefined, imageId: async () => 'id' } as unknown as Engine;
+  const { notes } = await planRestoration(
+    { number: 1, createdAt: '', changes: [], secrets: {}, services, backedUp },
+    { name: 'rollcall', engine, containers, all: [] },
+  );
+  expect(notes).toEqual(warns ? [expect.stringContaining('db returns without backups')] : []);
 });

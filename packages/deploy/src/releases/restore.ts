@@ -1,7 +1,8 @@
 /** Plans the return of a cluster to a release. */
 
 import { isDeepStrictEqual } from 'node:util';
-import { followingBackups } from '../backups/deployed.ts';
+import { followingBackups, runningBackups } from '../backups/deployed.ts';
+import { dataVolumes } from '../backups/spec.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { finishedIds } from '../cluster/finished.ts';
 import { halfReplaced } from '../cluster/overview/unfinished.ts';
@@ -31,7 +32,7 @@ export interface Restoration extends DesiredApp {
   readonly obsolete: readonly ServiceKey[];
   /** The services that need more than a start. */
   readonly differing: readonly ServiceKey[];
-  /** Explains each plain container that stays as it is. */
+  /** Explains each plain container that stays as it is, and each service that returns without backups. */
   readonly notes: readonly string[];
 }
 
@@ -107,8 +108,28 @@ export async function planRestoration(
         ({ service }) =>
           `${service} has exited with 0, so it counts as finished and is not rolled back. If it should keep running, deploy it with \`restart: unless-stopped\`.`,
       ),
+      ...returningWithoutBackups(workloads, release, cluster).map(
+        ({ service }) =>
+          `${service} returns without backups, because they are not part of a release. To back it up, deploy a file that lists it under x-rollcall.backup.services.`,
+      ),
     ],
   };
+}
+
+/** Adding backups creates no release, so in an app that has some, any service with data may have had them. */
+function returningWithoutBackups(
+  workloads: readonly Workload[],
+  { backedUp = [] }: Release,
+  cluster: Cluster,
+): Workload[] {
+  const backups = runningBackups(cluster).map(({ spec }) => spec.backup);
+  const present = [...serviceContainers(cluster), ...backups].map(({ service }) => service);
+  return workloads
+    .filter(({ service }) => !present.includes(service))
+    .filter(
+      ({ service, spec }) =>
+        backedUp.includes(service) || (backups.length > 0 && Object.keys(dataVolumes(spec)).length > 0),
+    );
 }
 
 /** A database that keeps its newer image must still be where the release's other services look for it. */

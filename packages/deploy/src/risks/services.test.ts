@@ -23,7 +23,13 @@ async function risks(volume: string, targets: ReturnType<typeof target>[], optio
   const source = volumeSource(volume) ?? ANONYMOUS;
   const type = source.startsWith('/') ? 'bind' : 'volume';
   const mounts: Mount[] = [{ type, source, path: volumeTarget(volume), isWritable: !volume.endsWith(':ro') }];
-  const engine = { volumes: { exists: async (name: string) => name === 'backup' } } as Engine;
+  const engine = {
+    volumes: { exists: async (name: string) => name === 'backup' },
+    finishedImage: async (id: string) => ({
+      id,
+      config: { Volumes: id === 'sha256:old' ? { '/db': {} } : {} },
+    }),
+  } as Engine;
   const cluster = {
     name: 'rollcall',
     engine,
@@ -66,6 +72,13 @@ it('marks an anonymous volume that the successor does not inherit', async () => 
   const text = 'db leaves the anonymous volume ID, and starts with an empty anonymous volume at /db';
   expect(await risks('/db', [target(['/db'])], { renewed: ['db'] })).toBe(text);
   expect(await risks('/db', [target(['/db'], { role: 'backend' })])).toBe(text);
+});
+
+it('judges the image that will run, although its tag has moved', async () => {
+  const withImage = (imageId?: string) =>
+    risks('/db', [target([], { imageId })], { imageVolumes: undefined });
+  expect(await withImage('sha256:old')).toBe('');
+  expect(await withImage()).toBe('db leaves the anonymous volume ID at /db');
 });
 
 it('marks a copy of a database, but not a reader or a backup tool', async () => {

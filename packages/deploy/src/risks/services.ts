@@ -11,7 +11,7 @@ import type { ServiceData } from '../releases/app-record.ts';
 import { type DataChange, hiddenData, mountName, plannedMounts, sharedData, writtenMounts } from './data.ts';
 import { type Risk, riskyChanges } from './risk.ts';
 
-type Target = Pick<Workload, 'service' | 'role' | 'spec' | 'count'>;
+type Target = Pick<Workload, 'service' | 'role' | 'spec' | 'count'> & Partial<Pick<Workload, 'imageId'>>;
 
 export interface DataOptions {
   /** Returns the VOLUME paths of an image that the cluster's engine may not have yet; undefined if they are unknown. */
@@ -59,7 +59,7 @@ export async function dataRisks(
     // --renew-anon-volumes is meant for the assets of nodes, but it also applies to a database that is replaced.
     const isRenewed = mayBeDatabase(target) && options.renewed?.includes(service);
     const inherits = containersOf(target, old).length > 0 && !isRenewed;
-    const planned = await readPlannedMounts(spec, before, cluster, options);
+    const planned = await readPlannedMounts(target, before, cluster, options);
     return { ...target, ...planned, before, inherits, image: spec.image, countBefore: countOf(old) };
   });
   const changes = await Promise.all(reading);
@@ -80,13 +80,14 @@ function leftData({ service, spec }: Target, targets: readonly Target[], left: S
 }
 
 async function readPlannedMounts(
-  spec: Spec,
+  { spec, imageId }: Target,
   before: readonly Mount[],
   cluster: Cluster,
   { imageVolumes }: DataOptions,
 ): Promise<Pick<DataChange, 'after' | 'empty'>> {
   if (before.length === 0) return { after: plannedMounts(spec, []), empty: [] };
-  const declared = imageVolumes ? imageVolumes(spec) : await readImageVolumes(spec, cluster);
+  // The name may have moved to another build.
+  const declared = imageVolumes ? imageVolumes(spec) : await readImageVolumes(imageId ?? spec.image, cluster);
   const after = plannedMounts(spec, declared ?? before.filter(isAnonymous).map(({ path }) => path));
   const added = after
     .flatMap(({ source }) => source ?? [])
@@ -95,7 +96,7 @@ async function readPlannedMounts(
   return { after, empty: added.filter((_, index) => !exists[index]) };
 }
 
-async function readImageVolumes({ image }: Spec, { engine }: Cluster): Promise<string[] | undefined> {
+async function readImageVolumes(image: string, { engine }: Cluster): Promise<string[] | undefined> {
   const found = await engine.finishedImage(image);
   return found && Object.keys(found.config.Volumes ?? {});
 }
