@@ -45,8 +45,8 @@ export class Job implements RunningRole {
       cron,
       timezone: context.config.scheduleTimezone,
       timeoutMs: context.config.scheduleTimeoutSeconds * 1000,
-      // A restarted handler has stopped its orphan, and any other has to wait for that.
-      orphanMs: context.before ? 0 : RECOVERY_MS + stopSeconds * 1000,
+      // A restarted handler has stopped its own orphan, but it cannot tell whether the run was another node's.
+      orphanMs: RECOVERY_MS + stopSeconds * 1000,
       directory: SCHEDULE_DIRECTORY,
       task: (signal, run) => this.#run(signal, run),
       onStatus: (status) => {
@@ -89,6 +89,7 @@ export class Job implements RunningRole {
       .map(({ scheduledAt: _, ...run }) => ({ ...run, reason: run.reason?.slice(0, 120) }));
     return {
       service,
+      // A monitor may be older than this node, and rejects a report without these two keys.
       schedule: { ...schedule, cron: '', timezone: '', runs, error: schedule.error?.slice(0, 20) },
     };
   }

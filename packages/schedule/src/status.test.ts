@@ -22,6 +22,11 @@ it.each([
   ['a failure, while the next run is in progress', [run('running'), run('timed out')], NOW, ['failed']],
   ['a success after a failure', [run('succeeded'), run('failed')], NOW, []],
 ])('judges %s', (_, runs, nextAt, kinds) => {
-  const status = { cron: '@daily', timezone: 'UTC', isPaused: false, isRequested: false, nextAt, runs };
-  expect(scheduleProblems(status, NOW).map(({ kind }) => kind)).toEqual(kinds);
+  expect(scheduleProblems({ runs, nextAt }, NOW).map(({ kind }) => kind)).toEqual(kinds);
+});
+
+it('resolves a failure with a later success outside the scheduler', () => {
+  const runs = [run('failed', { startedAt: MINUTE })];
+  expect(scheduleProblems({ runs }, NOW, MINUTE - 1)).toHaveLength(1);
+  expect(scheduleProblems({ runs }, NOW, MINUTE + 1)).toEqual([]);
 });

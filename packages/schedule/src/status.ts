@@ -29,11 +29,20 @@ export interface ScheduleProblem {
   readonly text: string;
 }
 
-/** The reader judges a status, because a scheduler that hangs cannot report it. A failure lasts until a run succeeds. */
-export function scheduleProblems({ runs, nextAt }: ScheduleStatus, now: number): ScheduleProblem[] {
+/**
+ * The reader judges a status, because a scheduler that hangs cannot report it. A failure lasts until a run succeeds.
+ *
+ * @param succeededAt when the task last succeeded outside its scheduler, which also resolves an earlier failure
+ */
+export function scheduleProblems(
+  { runs, nextAt }: Pick<ScheduleStatus, 'runs' | 'nextAt'>,
+  now: number,
+  succeededAt = 0,
+): ScheduleProblem[] {
   const problems: ScheduleProblem[] = [];
   const ended = runs.find(({ outcome }) => outcome !== 'running');
-  if (ended && ended.outcome !== 'succeeded') problems.push({ kind: 'failed', text: failureText(ended) });
+  if (ended && ended.outcome !== 'succeeded' && ended.startedAt >= succeededAt)
+    problems.push({ kind: 'failed', text: failureText(ended) });
   const [last] = runs;
   const isLate = (at: number) => now > Math.max(at, last?.endedAt ?? 0) + OVERDUE_AFTER_MS;
   const [verb, at] = last?.outcome === 'running' ? ['stopped', last.deadline] : ['started', nextAt];

@@ -63,7 +63,10 @@ test('without its repository, the app deploys and rolls back to before it had ba
   expect(await app.rollcall('rollback 1 --watch 0')).toMatch(SUCCESS);
   expect(await containerOf('backup-db')).toBe(node);
   expect(await app.rollcall('backup')).toMatch(/the repository does not exist.*exit 1\n$/s);
+  expect(await app.rollcall('jobs backup-db --run')).toMatch(/exit 1\n$/);
+  expect(await app.rollcall('jobs')).toContain('Problems');
   expect(await app.rollcall('backup --force')).toMatch(SUCCESS);
+  expect(await app.rollcall('jobs')).not.toContain('Problems');
 });
 
 test('a deploy waits for a running dump before it stops the database', async () => {
@@ -130,4 +133,5 @@ test('a removed service takes its backup node along, and leaves its snapshots', 
   expect(await app.rollcall('down --service db --volumes --yes')).toMatch(SUCCESS);
   expect(await containerOf('backup-db')).toBe('');
   expect(await app.snapshots('db')).not.toEqual([]);
+  expect(await app.rollcall('rollback --dry-run')).toContain('db returns without backups');
 });

@@ -1,4 +1,5 @@
 import {
+  askMonitor,
   CliError,
   createContext,
   type DeployContext,
@@ -59,7 +60,9 @@ export const jobs = defineCommand({
       if (!values.json) return host.print(`${result}\n`);
       found = await driver.read();
     }
-    const all = service === undefined ? await readJobs(found) : [await readJob(found, service)];
+    const listed = service === undefined ? await readJobs(found) : [await readJob(found, service)];
+    const { backups = [] } = (await askMonitor({}, found, host.clock)) ?? {};
+    const all = listed.map((job) => ({ ...job, ...backups.find((each) => each.service === job.service) }));
     const [now, paint] = [Date.now(), createPaint(host.stdout)];
     if (values.json) host.printJson(all.map((job) => jobLine(job, now)));
     else if (all.length === 0) host.stderr.write(`${found.name} has no scheduled jobs\n`);

@@ -66,8 +66,8 @@ function nextText({ isRequested, isPaused, nextAt }: ScheduleStatus, now: number
   return `${timeText(nextAt)} (${nextAt > now ? `in ${age(nextAt - now)}` : 'due'})`;
 }
 
-function problemsOf({ active }: ScheduledJob, now: number): string[] {
+function problemsOf({ active, succeededAt }: ScheduledJob, now: number): string[] {
   if (!active) return ['it starts no runs, because its node is stopped, starting or drained'];
   const { status } = active;
-  return [status.error ?? [], scheduleProblems(status, now).map(({ text }) => text)].flat();
+  return [status.error ?? [], scheduleProblems(status, now, succeededAt).map(({ text }) => text)].flat();
 }

@@ -27,6 +27,8 @@ export interface ScheduledJob {
   readonly service: string;
   /** Undefined if it has no node that starts runs. */
   readonly active: { readonly container: FoundContainer; readonly status: ScheduleStatus } | undefined;
+  /** The last success of a backup, which may have been outside its schedule. Only the monitor knows it. */
+  readonly succeededAt?: number | undefined;
 }
 
 type JobContext = Waiting & { read(): Promise<Cluster> };
