@@ -1,34 +1,17 @@
 import type { RepositoryConfig } from '@rollcall/backup';
-import {
-  condaProgram,
-  ResticServer,
-  SSHD,
-  Stage,
-  type TestContainer,
-  until,
-  withPackages,
-} from '@rollcall/testkit';
+import { ResticServer, Stage, StorageServer } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { DATA, Program, shell } from './program.ts';
 
 const password = ` pa$$ 'wörd" `;
 let stage: Stage;
-let server: TestContainer;
+let server: StorageServer;
 
 beforeAll(async () => {
   stage = await Stage.open('backup-repositories');
-  const image = await stage.image(
-    'servers',
-    withPackages(['openssh-server', 'openssl', 'restic-rest-server']),
-  );
-  server = await stage.run({ image, cmd: ['sleep', 'infinity'] });
+  server = await StorageServer.start(stage);
 });
 afterAll(() => stage.close());
-
-async function serve(port: number, command: string): Promise<void> {
-  await shell(server, `${command} &> /proc/1/fd/1 &`);
-  await until(`port ${port} to open`, () => shell(server, `: < /dev/tcp/127.0.0.1/${port}`));
-}
 
 /** Creates and uses a repository, and then expects each wrong setting to fail with its code. */
 async function exercise(repository: RepositoryConfig, wrong: Record<string, Partial<RepositoryConfig>>) {
@@ -56,20 +39,14 @@ it('uses a directory', async () => {
 });
 
 it('uses SFTP, with a key that was saved on Windows', async () => {
-  await shell(server, `mkdir -p /run/sshd ~/.ssh; for key in /key /other; do ssh-keygen -N '' -f $key; done`);
-  await shell(server, 'cp /key.pub ~/.ssh/authorized_keys');
-  await serve(2222, `${SSHD.join(' ')} -p 2222`);
-  const hostWith = (file: string) => shell(server, `echo "[${server.address}]:2222 $(< ${file})"`);
+  const { container } = server;
+  const sftp = await server.sftp();
+  await shell(container, `ssh-keygen -N '' -f /other`);
   await exercise(
+    { ...sftp, password, sshKey: `\uFEFF${sftp.sshKey}`.replaceAll('\n', '\r\n') },
     {
-      location: `sftp://root@${server.address}:2222//srv/sftp`,
-      password,
-      sshKey: `\uFEFF${await shell(server, 'cat /key')}`.replaceAll('\n', '\r\n'),
-      knownHosts: await hostWith('/etc/ssh/ssh_host_ed25519_key.pub'),
-    },
-    {
-      UNTRUSTED: { knownHosts: await hostWith('/other.pub') },
-      ACCESS_DENIED: { sshKey: await shell(server, 'cat /other') },
+      UNTRUSTED: { knownHosts: `[${container.address}]:2222 ${await shell(container, 'cat /other.pub')}` },
+      ACCESS_DENIED: { sshKey: await shell(container, 'cat /other') },
     },
   );
 });
@@ -77,26 +54,25 @@ it('uses SFTP, with a key that was saved on Windows', async () => {
 it('uses a REST server with a private CA', async () => {
   const certificate = (name: string) =>
     shell(
-      server,
+      server.container,
       `openssl req -x509 -newkey ed25519 -noenc -keyout /${name}.key -subj /CN=${name} -addext "$1" | tee /${name}.pem`,
-      `subjectAltName=IP:${server.address}`,
+      `subjectAltName=IP:${server.container.address}`,
     );
   const ca = await certificate('own');
-  await serve(8000, 'restic-rest-server --path /srv --no-auth --tls --tls-cert /own.pem --tls-key /own.key');
+  await server.serve(
+    8000,
+    'restic-rest-server --path /srv --no-auth --tls --tls-cert /own.pem --tls-key /own.key',
+  );
   await exercise(
-    { location: `rest:https://${server.address}:8000/rest`, password, ca },
+    { location: `rest:https://${server.container.address}:8000/rest`, password, ca },
     { UNTRUSTED: { ca: await certificate('other') } },
   );
 });
 
 it('uses S3', async () => {
-  await server.writeFiles({
-    '/rclone': { content: await condaProgram(stage, 'rclone', '1.73.3'), mode: 0o755 },
-  });
-  await serve(9000, '/rclone serve s3 --addr :9000 --auth-key team,s3-secret /srv');
-  const environment = { AWS_ACCESS_KEY_ID: 'team', AWS_SECRET_ACCESS_KEY: 's3-secret' };
+  const { location, environment } = await server.s3();
   await exercise(
-    { location: `s3:http://${server.address}:9000/bucket/shop`, password, environment },
+    { location, password, environment },
     { ACCESS_DENIED: { environment: { ...environment, AWS_SECRET_ACCESS_KEY: 'other' } } },
   );
 });

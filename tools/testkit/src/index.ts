@@ -22,4 +22,5 @@ export { CHROMIUM, only, POSTGRESQL, withFile, withPackages } from './packages.t
 export { type Answer, type RequestOptions, request } from './request.ts';
 export { ResticServer } from './restic-server.ts';
 export { Stage } from './stage.ts';
+export { StorageServer } from './storage-server.ts';
 export { type UntilOptions, until } from './until.ts';

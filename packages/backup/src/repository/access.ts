@@ -18,9 +18,9 @@ export async function prepareAccess(config: RepositoryConfig, directory: string)
   // Without them, restic would request the server's own credentials from the cloud's metadata service.
   if (location.startsWith('s3:') && !(environment.AWS_ACCESS_KEY_ID && environment.AWS_SECRET_ACCESS_KEY))
     throw new BackupError('BAD_CONFIG', 'S3 needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY');
-  // OpenSSH rejects a key with CRLF line endings, or without a final one.
+  // OpenSSH rejects a key with CRLF line endings, or without a final one. Compose expands `\n` only in double quotes.
   const file = async (name: string, ...parts: string[]) => {
-    const text = parts.map((part) => `${part.trim().replaceAll('\r\n', '\n')}\n`).join('');
+    const text = parts.map((part) => `${part.replace(/\r\n|\\n/g, '\n').trim()}\n`).join('');
     await writeFile(join(directory, name), text, { mode: 0o600 });
     return join(directory, name);
   };
