@@ -1,7 +1,7 @@
 import { type BackupConfig, REPOSITORY_DIRECTORY, STATE_DIRECTORY } from '@rollcall/backup';
 import { type ContainerOptions, ResticServer, Stage, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { BUSYBOX, custom, DATA, Program } from './program.ts';
+import { BUSYBOX, custom, DATA, Program, shell } from './program.ts';
 
 let stage: Stage;
 let server: ResticServer;
@@ -68,6 +68,32 @@ it('does not list a snapshot with unreadable files, nor count it for retention',
   await node.shell(`rm ${DATA}/*`);
   await expect(node.backUp()).rejects.toThrow('BECAME_EMPTY');
   expect([await node.backUp('--force'), first]).toEqual(await node.ids());
+});
+
+it('does not list an incomplete snapshot while another backup keeps it from being retagged', async () => {
+  const slow = await start('busy');
+  const node = await start('marked', { source: { kind: 'volumes' } }, { capDrop: ['ALL'] });
+  await node.shell(`cd ${DATA}; echo 1 > a; echo 2 > b; chmod 0 b`);
+  const { ended } = await slow.startStalled();
+  const failure = node.backUp().catch((error: Error) => error.message);
+  await until('the snapshot and its marker', () => server.snapshots(), {
+    accept: (all) => all.filter(({ hostname }) => hostname === 'marked').length === 2,
+  });
+  const listed = await node.ids();
+  await slow.shell('touch /continue');
+  await ended;
+  expect(await failure).toMatch(/^INCOMPLETE/);
+  expect(listed).toEqual([]);
+});
+
+it('names the key that a concurrent `restic init` leaves behind', async () => {
+  const node = await start('raced', {
+    repository: { location: server.url('raced'), password: server.password },
+  });
+  await node.run('verify');
+  await shell(server.container, 'cp /srv/app/config /srv/raced/');
+  const [key] = await server.container.list('/srv/raced/keys');
+  await expect(node.run('verify')).rejects.toThrow(new RegExp(`KEY_MISMATCH.*${key}`));
 });
 
 it('applies retention within one app, service, lineage and reason, also concurrently', async () => {

@@ -62,7 +62,7 @@ async function backUpAlone(
   const args = [`--host=${app}`, `--tag=${tagsOf(description).join()}`];
   // restic would choose the parent by its paths, which all services share.
   args.push(latest?.origin === origin ? `--parent=${latest.id}` : '--force');
-  const saved = await save({ restic, args, lockWaitMs: waits.save });
+  const saved = await save({ restic, app, args, lockWaitMs: waits.save });
   const snapshot = { ...description, ...saved, isEmpty: content === 'none' };
   const more = await applyRetention(restic, config, snapshot, earlier, waits.retention);
   return { snapshot, warnings: [...warnings, ...more] };

@@ -2,6 +2,7 @@
 export const BACKUP_ERRORS = {
   BAD_CONFIG: 'the backup settings are invalid',
   WRONG_PASSWORD: 'the password does not open the repository',
+  KEY_MISMATCH: 'a key in the repository does not match its config file',
   UNREACHABLE: 'the repository is unreachable',
   ACCESS_DENIED: 'the repository denies access',
   UNTRUSTED: "the repository's certificate or host key is not trusted",

@@ -8,7 +8,7 @@ import { BackupError } from '../errors.ts';
 import { BUSYBOX, type Chunks } from '../program.ts';
 import type { Snapshot } from '../results.ts';
 import { NoResponse, type Restic, ResticError } from './restic.ts';
-import { INCOMPLETE_TAG } from './snapshots.ts';
+import { INCOMPLETE_TAG, markerTag } from './snapshots.ts';
 
 /**
  * The command from which restic reads. It requests the dump, relays it, and succeeds only if this process then confirms
@@ -24,6 +24,7 @@ const PACK_BYTES = 128 * 2 ** 20;
 
 export interface Target {
   readonly restic: Restic;
+  readonly app: string;
   readonly args: readonly string[];
   readonly lockWaitMs: number;
 }
@@ -96,18 +97,36 @@ async function* notEmpty(dump: Chunks): Chunks {
   if (length === 0) throw new BackupError('DUMP_FAILED', 'the command wrote nothing to stdout');
 }
 
-export async function saveFiles({ restic, args, lockWaitMs }: Target, files: Files): Promise<Saved> {
+export async function saveFiles(target: Target, files: Files): Promise<Saved> {
+  const { restic, args, lockWaitMs } = target;
   const excludes = files.excluded.map((path) => `--exclude=${path.replace(/[\\*?[]/g, '\\$&')}`);
   const command = ['backup', ...args, '--no-scan', ...excludes, ...files.names];
   try {
     return summaryOf((await restic.runLocked(command, lockWaitMs, { cwd: files.directory })).stdout);
   } catch (error) {
-    // restic has saved the readable files, which may be the last copy from a failing disk. Without its tags,
-    // the snapshot takes no part in restores or retention.
-    if (error instanceof ResticError && error.code === 'INCOMPLETE')
-      await restic.runLocked(['tag', `--set=${INCOMPLETE_TAG}`, summaryOf(error.stdout).id], lockWaitMs);
-    throw error;
+    if (!(error instanceof ResticError) || error.code !== 'INCOMPLETE') throw error;
+    // restic has saved the readable files, which may be the last copy from a failing disk.
+    const { id } = summaryOf(error.stdout);
+    if (await withdraw(target, id)) throw error;
+    const advice = `The incomplete snapshot is still listed. Remove it with \`restic forget ${id.slice(0, 8)}\`.`;
+    throw new BackupError('INCOMPLETE', `${error.detail}\n${advice}`);
   }
+}
+
+/**
+ * Without its tags, a snapshot takes no part in restores or retention. But `tag` has to wait for every other backup in
+ * the repository, so an empty snapshot marks it first.
+ *
+ * @returns whether it is no longer listed
+ */
+async function withdraw({ restic, app, lockWaitMs }: Target, id: string): Promise<boolean> {
+  const succeeds = (...args: string[]) =>
+    restic.runLocked(args, lockWaitMs).then(
+      () => true,
+      () => false,
+    );
+  const isMarked = await succeeds('backup', `--host=${app}`, `--tag=${markerTag(id)}`, '/dev/null');
+  return (await succeeds('tag', `--set=${INCOMPLETE_TAG}`, id)) || isMarked;
 }
 
 const summary = v.object({

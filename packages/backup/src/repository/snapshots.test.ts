@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { INCOMPLETE_TAG, parseSnapshots, tagsOf } from './snapshots.ts';
+import { INCOMPLETE_TAG, markerTag, parseSnapshots, tagsOf } from './snapshots.ts';
 
 const description = {
   service: 'db',
@@ -35,4 +35,8 @@ it('omits the snapshots of other tools, and the original of an incomplete one', 
   expect(
     parsed({}, { id: 'b', original: 'a', tags: [INCOMPLETE_TAG] }, { id: 'c', tags: undefined }),
   ).toEqual([]);
+});
+
+it('omits an incomplete snapshot that has kept its tags', () => {
+  expect(parsed({}, { id: 'b' }, { id: 'c', tags: [markerTag('b')] })).toMatchObject([{ id: 'a' }]);
 });

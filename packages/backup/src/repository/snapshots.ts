@@ -17,6 +17,9 @@ export function tagsOf({ service, ...others }: Description): string[] {
   return [service, ...Object.entries(others).map((entry) => entry.join('=')), `service=${service}`];
 }
 
+/** The tag of an empty snapshot that marks another as incomplete. */
+export const markerTag = (id: string) => `incomplete=${id}`;
+
 const description = v.object({
   service: v.string(),
   kind: v.string(),
@@ -43,11 +46,12 @@ export function parseSnapshots(json: string): StoredSnapshot[] {
   const incomplete = all.flatMap(({ id, original, tags }) =>
     tags.includes(INCOMPLETE_TAG) ? [id, original] : [],
   );
+  const allTags = new Set(all.flatMap(({ tags }) => tags));
   return all
     .flatMap(({ id, time, tags, summary }) => {
       const pairs = tags.map((tag) => tag.split('=')).filter(({ length }) => length === 2);
       const { success, output } = v.safeParse(description, Object.fromEntries(pairs));
-      if (!success || incomplete.includes(id)) return [];
+      if (!success || incomplete.includes(id) || allTags.has(markerTag(id))) return [];
       const bytes = summary?.total_bytes_processed ?? 0;
       return { ...output, id, time: new Date(time).toISOString(), bytes, isEmpty: output.content === 'none' };
     })

@@ -51,10 +51,14 @@ function adviceFor(reason: BackupErrorCode, service = 'SERVICE'): Text[] {
   const advice: Partial<Record<BackupErrorCode, Text>> = {
     WRONG_PASSWORD:
       "Check x-rollcall.backup.password. To change a repository's password, run `restic key add` first.",
+    KEY_MISMATCH:
+      "This happens if two apps create a repository at once. Move the file with that ID out of the repository's keys directory, keep it, and try again.",
     UNREACHABLE:
       'Check x-rollcall.backup.repository. Containers on the server must be able to connect to it.',
-    ACCESS_DENIED: 'Check the credentials under x-rollcall.backup, and their permissions.',
-    UNTRUSTED: 'Check x-rollcall.backup.ca, or known-hosts for SFTP.',
+    ACCESS_DENIED:
+      'Check the credentials under x-rollcall.backup, and their permissions. An ssh-key must have no passphrase.',
+    UNTRUSTED:
+      'Check x-rollcall.backup.ca, or known-hosts for SFTP: the output of `ssh-keyscan -p PORT HOST`.',
     NO_REPOSITORY: msg`If it was deleted on purpose, ${force} creates a new one.`,
     LOCKED: 'Try again when the other restic command has finished.',
     NO_SPACE: 'Free some space in the repository or on the server.',
