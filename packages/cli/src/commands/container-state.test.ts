@@ -29,6 +29,7 @@ function engineWith(given: Partial<ContainerLife> = {}, settings: Partial<Spec> 
       plainContainer('db1', { state: life.state }, settings),
     ],
     life: async () => life,
+    health: async () => undefined,
     fileSize: async () => 0,
   };
 }

@@ -52,7 +52,13 @@ export async function describeProblem(
   return notStartedText(container, life) ?? withLastLine(endText(life), engine, container);
 }
 
-/** A plain container reports no status, so it only has a problem while it is not running. */
+/** A plain container reports no status, so only its health check shows a problem while it runs. */
+export async function healthProblem(engine: Engine, { id, name }: FoundContainer): Promise<Text | undefined> {
+  const health = await engine.health(id);
+  if (health?.status !== 'unhealthy') return undefined;
+  return `it fails its health check; \`docker inspect ${name}\` shows the output`;
+}
+
 function plainProblem(container: FoundContainer, life: ContainerLife): Text | undefined {
   const { state } = life;
   if (state === 'running' || hasFinished(container, life)) return undefined;

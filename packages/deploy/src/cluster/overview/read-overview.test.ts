@@ -23,6 +23,7 @@ function engineWith(statuses: Record<string, object>, exitCodes: Record<string, 
   return {
     life: vi.fn(async (id: string) => ({ state: 'exited', exitCode: exitCodes[id] ?? 1 }) as ContainerLife),
     fileSize: async (id: string) => ('problem' in (statuses[id] ?? {}) ? 0 : 1),
+    health: async () => undefined,
     async *logs() {},
   } as Partial<Engine> as Engine;
 }
@@ -95,4 +96,18 @@ it('inspects each stopped container once, and no running one', async () => {
   });
   expect(problems.map(({ node }) => node)).toEqual(['s1', 'db1']);
   expect(vi.mocked(engine.life).mock.calls.flat().sort()).toEqual(['id-rollcall-db1', 'id-s1']);
+});
+
+it.each([
+  ['starting', []],
+  ['unhealthy', [{ node: 'db1', problem: expect.stringContaining('it fails its health check') }]],
+] as const)('reports the problems of a plain container that is %s', async (status, problems) => {
+  const engine = { ...engineWith({}), health: async () => ({ status, command: [], timeoutMs: 0 }) };
+  const overview = await readOverview({
+    name: 'rollcall',
+    engine,
+    containers: [],
+    all: [plainContainer('db1')],
+  });
+  expect(overview.problems).toEqual(problems);
 });

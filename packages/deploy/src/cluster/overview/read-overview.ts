@@ -8,7 +8,7 @@ import { killedText } from '../exits.ts';
 import { readStatus } from '../node-status.ts';
 import { pendingRelease } from '../pending.ts';
 import { buildOverview, containerLine, type Overview, sharedNodeNames } from './overview.ts';
-import { describeProblem } from './problem.ts';
+import { describeProblem, healthProblem } from './problem.ts';
 import { secondWriterProblems } from './second-writer.ts';
 import { isLeftStopped, unfinishedProblems } from './unfinished.ts';
 import { isUntroubled } from './untroubled.ts';
@@ -90,7 +90,8 @@ async function readNodes(cluster: Cluster): Promise<Overview> {
 async function observe(cluster: Cluster, container: FoundContainer) {
   const { engine } = cluster;
   const { id, role, state } = container;
-  if (role === 'plain' && state === 'running') return { container };
+  if (role === 'plain' && state === 'running')
+    return { container, problem: await healthProblem(engine, container) };
   const status = role !== 'plain' && isLive(container) ? await readStatus(engine, container) : undefined;
   const life = isLive(container) || state === 'created' ? undefined : await engine.life(id);
   const problem = isLeftStopped(container, cluster)
