@@ -3,6 +3,7 @@ export { repositoryAccess } from './backup/services.ts';
 export { withUsableBind } from './balancers.ts';
 export { Checkout } from './checkout.ts';
 export { desiredApp } from './desired.ts';
+export type { App } from './file/app.ts';
 export { engineHost } from './file/extension.ts';
 export { Project } from './file/project.ts';
 export { type PreparedImage, type PreparedImages, prepareImages } from './images/images.ts';

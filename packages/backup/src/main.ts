@@ -1,6 +1,6 @@
 /** The program of a backup node. README.md describes its subcommands. */
 import { createReadStream } from 'node:fs';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { text } from 'node:stream/consumers';
 import { parseArgs } from 'node:util';
 import { FAILURE_FILE } from '@rollcall/backend';
@@ -16,10 +16,11 @@ import { Restic } from './repository/restic.ts';
 import { findSnapshot, list, verify } from './repository/snapshots.ts';
 import { fetchSnapshot, loadDump } from './restore.ts';
 import { REASONS, type Result, type Subcommand } from './results.ts';
+import { watchingSpace } from './space.ts';
 import { swapCommand } from './swap/command.ts';
 
 const USAGE =
-  'expected verify, list, backup, hold, adopt [SNAPSHOT], fetch SNAPSHOT DIRECTORY or load DIRECTORY';
+  'expected verify, list, backup, hold, adopt [SNAPSHOT [LATEST]], fetch SNAPSHOT DIRECTORY or load DIRECTORY';
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -47,9 +48,15 @@ async function execute(restic: Restic, config: BackupConfig): Promise<Result<Sub
   const { app, service } = config;
   if (subcommand === 'verify') return verify(restic, app);
   if (subcommand === 'list') return list(restic, app);
-  if (subcommand === 'fetch' && first && second)
-    return { summary: await fetchSnapshot(restic, config, first, second) };
-  if (subcommand === 'load' && first) return { summary: await loadDump(config, first, signal) };
+  if (subcommand === 'fetch' && first && second) {
+    await mkdir(second, { recursive: true });
+    return {
+      summary: await watchingSpace(second, stopping, () => fetchSnapshot(restic, config, first, second)),
+    };
+  }
+  // The dump is in a volume, and therefore on the same disk as the scratch database.
+  if (subcommand === 'load' && first)
+    return { summary: await watchingSpace(first, stopping, () => loadDump(config, first, signal)) };
   if (subcommand === 'backup') {
     const reason = v.parse(v.picklist(REASONS), values.reason);
     const { snapshot, warnings } = await backUp(restic, config, { reason, force: values.force, signal });
@@ -57,7 +64,7 @@ async function execute(restic: Restic, config: BackupConfig): Promise<Result<Sub
   }
   if (subcommand !== 'adopt') throw new BackupError('BAD_CONFIG', USAGE);
   const { snapshots } = await list(restic, app);
-  const latest = snapshots.find((each) => each.service === service);
+  const latest = snapshots.find((each) => each.service === service && each.id === (second ?? each.id));
   await adopt(latest, first === undefined ? undefined : findSnapshot(snapshots, service, first));
   return { summary: `This server now backs up ${service}.` };
 }

@@ -1,6 +1,7 @@
 /** The two halves of reading a snapshot back. They run apart, because the scratch database has no network. */
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
+import * as v from 'valibot';
 import { type BackupConfig, isDump } from './config.ts';
 import { BackupError } from './errors.ts';
 import type { Restic } from './repository/restic.ts';
@@ -9,6 +10,7 @@ import { counted } from './sources/database.ts';
 import { FILES_NAME, filesIn } from './sources/files.ts';
 import { databaseOf, dumpName } from './sources/kinds.ts';
 import { COPIES_NAME } from './sources/sqlite.ts';
+import { shortage } from './space.ts';
 
 /** The server runs its init scripts first. */
 const CONNECT_WAIT_MS = 15 * 60_000;
@@ -30,12 +32,16 @@ export async function fetchSnapshot(
   directory: string,
 ): Promise<string> {
   const { app, service, source } = config;
-  const { kind } = findSnapshot(await listSnapshots(restic, app), service, id);
+  const { kind, bytes } = findSnapshot(await listSnapshots(restic, app), service, id);
   if (kind !== source.kind && (isDump(kind) || isDump(source.kind)))
     throw new BackupError(
       'LOAD_FAILED',
       `it was saved as "${kind}", but ${service} is now backed up as "${source.kind}"`,
     );
+  // restic allocates a whole file at once, so watching the disk is not enough.
+  const error =
+    shortage(directory, bytes) && shortage(directory, isDump(kind) ? bytes : await distinctBytes(restic, id));
+  if (error) throw error;
   const restore = (name: string) => restic.run([...RESTORE, `--target=${directory}`, `${id}:/${name}`]);
   if (isDump(kind)) {
     await restore('');
@@ -47,6 +53,15 @@ export async function fetchSnapshot(
   await restore(FILES_NAME);
   const files = counted(await countFiles(directory), 'file');
   return kind === 'sqlite' ? `${files}, including ${counted(databases, 'SQLite database')}` : files;
+}
+
+/** The least that a snapshot's files occupy. Their sizes also count holes, which a restore does not write. */
+async function distinctBytes(restic: Restic, id: string): Promise<number> {
+  const { stdout } = await restic.run(['stats', '--no-lock', '--mode=raw-data', id]);
+  // A repository of version 1 has no compression.
+  const schema = v.object({ total_size: v.number(), total_uncompressed_size: v.optional(v.number()) });
+  const stats = v.parse(schema, JSON.parse(stdout));
+  return stats.total_uncompressed_size ?? stats.total_size;
 }
 
 async function countFiles(directory: string): Promise<number> {

@@ -152,6 +152,14 @@ describe('on the new server', { timeout: 1_200_000 }, () => {
     expect(await orders()).toBe('2\n');
   });
 
+  test('a rollback does not return to a deleted volume', async () => {
+    await server.shell(`docker volume rm ${name}_renamed`);
+    const releases: { number: number }[] = JSON.parse(await next.succeed('rollcall releases --json'));
+    const renamed = Math.max(...releases.map(({ number }) => number));
+    expect(await next.fail(`rollcall rollback ${renamed} --yes`)).toContain('[DATA_MISSING]');
+    expect(await orders()).toBe('2\n');
+  });
+
   test('data that survives `down` stays, and a service can start over', async () => {
     await next.succeed('rollcall down --yes');
     expect(await next.exitingWith(2)(`${RESTORE} --yes`)).toContain('no missing data');
@@ -162,5 +170,16 @@ describe('on the new server', { timeout: 1_200_000 }, () => {
     await next.succeed(`${DEPLOY} --start-empty web && rollcall backup web`);
     expect(await orders()).toBe('2\n');
     expect(await repository.snapshots()).toEqual(expect.arrayContaining(before));
+  });
+
+  test('after a deploy with a mistyped repository, the advice leads to the data', async () => {
+    await next.succeed('rollcall backup db && rollcall down --yes');
+    await server.shell(`docker volume rm ${name}_db`);
+    expect(await next.succeed(`REPOSITORY=/srv/typo ${DEPLOY} --yes`)).toContain(
+      'the repository is new and empty',
+    );
+    expect(await next.exitingWith(2)(`${RESTORE} --yes`)).toMatch(/rollcall down.*restore (db web|web db)/s);
+    await next.succeed(`rollcall down --yes && ${RESTORE} db web --yes && rollcall backup`);
+    expect(await orders()).toBe('2\n');
   });
 });

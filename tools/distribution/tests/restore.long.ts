@@ -247,6 +247,8 @@ test('Ctrl-C after the swap brings the old data back', async () => {
 });
 
 test('after a kill that follows the swap, ps reports it, and a deploy completes the restore', async () => {
+  // Without its state, the backup node counts as another server until it adopts a snapshot.
+  await inside('backup-web', 'rm /rollcall/state/lineage.json');
   await inside('control', 'touch hold');
   await interrupt('web', 'migrating', 'SIGKILL');
   expect(await rollcall('ps')).toMatch(/^(?!.*docker start).*restore\s+--resume/s);
@@ -254,6 +256,19 @@ test('after a kill that follows the swap, ps reports it, and a deploy completes 
   await inside('control', 'rm hold');
   expect(await rollcall('deploy --ready-limit 200')).toMatch(/restore was completed.*exit 0\n$/s);
   expect(await notes()).toEqual([...everywhere('later', 3), ...everywhere('saved', 5)]);
+  expect(await rollcall('backup web')).toMatch(DONE);
+});
+
+test('a service whose files are lost is not restarted, not even by a canceled restore', async () => {
+  await terminal.run(
+    `docker stop ${name}-sql1 && docker run --rm -v "$PWD:/data" ${tools} find sql -mindepth 1 -delete`,
+  );
+  expect(await rollcall('restart sql')).toMatch(/DATA_MISSING.*restore\s+sql.*exit 1\n$/s);
+  await inside('control', 'touch fail');
+  expect(await restore('sql web')).toMatch(/the old data is in place.*exit 1\n$/s);
+  expect(await terminal.run(`docker inspect -f '{{.State.Status}}' ${name}-sql1`)).toBe('exited\n');
+  expect(await restore('sql')).toMatch(DONE);
+  expect(await notes()).toEqual(['later', 'saved', ...everywhere('later', 6)]);
 });
 
 test('the scratch database has no network, and is removed after a kill', async () => {

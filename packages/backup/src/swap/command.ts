@@ -1,8 +1,9 @@
 import { opendirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as v from 'valibot';
+import { shortage } from '../space.ts';
 import { type SwapReport, type SwapRequest, swapRequest } from './protocol.ts';
-import { apply, phaseOf, revert } from './swap.ts';
+import { apply, neededBytes, phaseOf, revert } from './swap.ts';
 import { copyAccess, kindOf, run } from './trees.ts';
 
 /** A failure is part of the report, because the engine restarts a swap that does not exit with 0, as after a reboot. */
@@ -23,6 +24,10 @@ export async function swapCommand(json = ''): Promise<SwapReport> {
 async function act({ action, ...swap }: SwapRequest): Promise<undefined> {
   if (action === 'apply') await apply(swap, run);
   if (action === 'revert') await revert(swap, run);
+  if (action === 'measure' && swap.parts[0]) {
+    const error = shortage(swap.parts[0].staged, await neededBytes(swap, run));
+    if (error) throw error;
+  }
   for (const part of swap.parts) {
     if (action === 'inspect' && kindOf(part.staged)) rejectMountPoints(part);
     // A database that does not start as root cannot take ownership of its directory.

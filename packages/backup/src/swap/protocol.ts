@@ -14,7 +14,7 @@ const part = v.object({
 });
 
 export const swapRequest = v.object({
-  action: v.picklist(['prepare', 'inspect', 'apply', 'revert', 'status']),
+  action: v.picklist(['prepare', 'inspect', 'measure', 'apply', 'revert', 'status']),
   /** The volume that keeps the old data. */
   kept: absolute,
   parts: v.array(part),

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { apply, phaseOf, revert } from './swap.ts';
+import { apply, neededBytes, phaseOf, revert } from './swap.ts';
 import { type Run, run } from './trees.ts';
 
 /** A directory with unusual files, one that contains another service's mount, and a single file. */
@@ -62,6 +62,16 @@ test('replaces the data, keeps the old data, and leaves spared paths and mount p
   await apply(swap, run);
   expect([list('live'), inodes()]).toEqual([fresh, before]);
   expect(list('kept/replaced/web/a')).toBe(list('old/a'));
+});
+
+test.each([
+  [1, 3],
+  [3, 1],
+])('replacing %i MiB by %i MiB needs 3 MiB, without holes and spared paths', async (live, staged) => {
+  const { swap, shell } = fixture();
+  shell(`fill() { head -c "$1"M /dev/urandom > "$2"; }
+    fill ${live} live/a/large; fill ${staged} staged/c; fill 5 'live/b/deep/[x]/large'; truncate -s 1G live/a/sparse`);
+  expect((await neededBytes(swap, run)) / 2 ** 20).toBeCloseTo(3, 0);
 });
 
 test('reverts only the mounts that were replaced', async () => {

@@ -5,15 +5,29 @@
  *     keeping ─► replacing ─► replaced
  *                    └─► reverting ◄─┘ ─► reverted
  */
+import { statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { SWAP_PHASES, type SwapRequest } from './protocol.ts';
-import { clear, copy, kindOf, type Run } from './trees.ts';
+import { bytesOf, clear, copy, kindOf, type Run } from './trees.ts';
 
 type Phase = (typeof SWAP_PHASES)[number];
 type Swap = Omit<SwapRequest, 'action'>;
 
 export function phaseOf({ kept }: Swap): Phase {
   return SWAP_PHASES.find((phase) => kindOf(join(kept, phase))) ?? 'keeping';
+}
+
+/** The most that `apply` adds to the disk of the volumes, which has the staged and the kept data. */
+export async function neededBytes({ parts }: Swap, run: Run): Promise<number> {
+  let kept = 0;
+  let growth = 0;
+  for (const { live, staged, spared } of parts) {
+    const old = await bytesOf(live, spared, run);
+    kept += old;
+    if (statSync(live, { throwIfNoEntry: false })?.dev === statSync(staged).dev)
+      growth += (await bytesOf(staged, spared, run)) - old;
+  }
+  return kept + Math.max(growth, 0);
 }
 
 /** Starts or continues the swap. After an error, it puts the old data back. */

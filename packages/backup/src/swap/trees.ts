@@ -14,6 +14,8 @@ export const run: Run = (program, ...args) =>
     );
   });
 
+const literal = (pattern: string) => pattern.replace(/[\\*?[]/g, '\\$&');
+
 export function kindOf(path: string): 'directory' | 'file' | 'other' | undefined {
   const stats = lstatSync(path, { throwIfNoEntry: false });
   if (!stats) return undefined;
@@ -38,6 +40,14 @@ export async function copy(from: string, to: string, spared: readonly string[], 
   await copyAccess(from, to, run);
 }
 
+/** The disk space that `copy` needs. */
+export async function bytesOf(path: string, spared: readonly string[], run: Run): Promise<number> {
+  const excluded = spared.map((each) => `--exclude=${literal(join(path, each))}`);
+  // If a running service deletes a file meanwhile, du fails, but still prints the sum.
+  const output = await run('sh', '-c', 'du -sB1 "$@" || true', 'sh', ...excluded, path);
+  return Number(output.split('\t', 1)[0]);
+}
+
 export async function copyAccess(from: string, to: string, run: Run): Promise<void> {
   for (const program of ['chown', 'chmod']) await run(program, `--reference=${from}`, to);
 }
@@ -50,6 +60,6 @@ function entries(directory: string, spared: readonly string[]) {
     .filter((name) => !spared.includes(name) && kindOf(join(directory, name)) === 'directory')
     .map((name) => [name, below(name)] as const);
   const omitted = [...spared.filter((path) => !path.includes('/')), ...partial.map(([name]) => name)];
-  const tests = omitted.flatMap((name) => ['!', '-name', name.replace(/[\\*?[]/g, '\\$&')]);
+  const tests = omitted.flatMap((name) => ['!', '-name', literal(name)]);
   return { whole: [directory, '-mindepth', '1', '-maxdepth', '1', ...tests], partial };
 }

@@ -1,6 +1,14 @@
 /** `rollcall restore` for data that no deployed service has: it deploys the app file, with that data. */
 
-import { backedUpServices, type ClusterSelection, Project, placeMounts, readApp } from '@rollcall/app-file';
+import {
+  type App,
+  backedUpServices,
+  type ClusterSelection,
+  Project,
+  placeMounts,
+  readApp,
+} from '@rollcall/app-file';
+import { type BackupConfig, CONFIG_FILE } from '@rollcall/backup';
 import {
   all,
   CliError,
@@ -8,8 +16,10 @@ import {
   type Deployed,
   findPresence,
   History,
+  msg,
   runningBackups,
   runningWorkload,
+  suggest,
 } from '@rollcall/deploy';
 import { deployFile, type FileDeployOptions } from './deploy-file.ts';
 import type { CommandHost } from './parser/command.ts';
@@ -32,7 +42,9 @@ export async function recoverIfLost(
   const history = await History.read(cluster);
   const isLost =
     !history.current && (history.app.recovering !== undefined || runningBackups(cluster).length === 0);
-  if (!project || !(isLost || (await lacksData(project, values, { cluster, history })))) {
+  const app = project && !isLost ? await appIfValid(project, cluster) : undefined;
+  if (!project || !(isLost || (app && (await lacksData(app, values, { cluster, history }))))) {
+    if (app && ids.length === 0) await rejectOtherRepository(app, cluster);
     if (values['start-empty'])
       throw new CliError('USAGE', '--start-empty only applies while the server lacks some data');
     return false;
@@ -46,18 +58,44 @@ export async function recoverIfLost(
   return true;
 }
 
+/** An ordinary restore needs neither a valid file nor its secrets. */
+async function appIfValid(project: Project, cluster: Cluster): Promise<App | undefined> {
+  const read = await readApp(project, cluster.name, { warn() {} }).catch((error: unknown) => {
+    if (!(error instanceof CliError)) throw error;
+  });
+  return read
+    ? (await placeMounts(read.app, read.document, project, !cluster.engine.isLocal)).app
+    : undefined;
+}
+
+/** An ordinary restore reads the deployed repository. If that address was mistyped, it only has the empty app. */
+async function rejectOtherRepository(app: App, { containers, engine }: Cluster): Promise<void> {
+  const wanted = app.cluster.backup?.repository;
+  const node = containers.find(({ spec }) => spec?.backup);
+  const config = wanted && node && (await engine.readFile(node.id, CONFIG_FILE));
+  if (!config) return;
+  const { repository }: BackupConfig = JSON.parse(config);
+  const withoutLogin = (location: string) => location.replace(/(?<=\/\/)[^/]*@|\/+$/g, '');
+  if (withoutLogin(repository.location) === withoutLogin(wanted)) return;
+  const services = backedUpServices(app).map(({ service }) => service);
+  throw new CliError(
+    'USAGE',
+    `x-rollcall.backup.repository is not the repository with which ${app.name} was deployed`,
+    {
+      advice: [
+        msg`Nothing was changed. To restore from the deployed one, choose from ${suggest('backups')}, and add --snapshot ID.`,
+        msg`If the one in the file has your data, run ${suggest('down')}, which keeps the volumes, and then ${suggest(`restore ${services.join(' ')}`)}.`,
+      ],
+    },
+  );
+}
+
 /** Whether a selected service has lost its containers, or the file gives it other volumes. */
 async function lacksData(
-  project: Project,
+  app: App,
   { services = [] }: RecoverOptions,
   { cluster, history }: Deployed,
 ): Promise<boolean> {
-  const read = await readApp(project, cluster.name, { warn() {} }).catch((error: unknown) => {
-    // An ordinary restore needs neither a valid file nor its secrets.
-    if (!(error instanceof CliError)) throw error;
-  });
-  if (!read) return false;
-  const { app } = await placeMounts(read.app, read.document, project, !cluster.engine.isLocal);
   const released = history.releases.flatMap((each) => each.services.map(({ service }) => service));
   const entries = backedUpServices(app).filter(
     ({ service }) => released.includes(service) && (services.length === 0 || services.includes(service)),

@@ -49,6 +49,10 @@ export async function verifyRepository(backup: Backup, context: StepContext): Pr
       ? 'repository created; keep its password in a safe place, because nothing else opens it'
       : 'repository opened',
   );
+  if (isCreated)
+    progress.note(
+      'the repository is new and empty; if you expected earlier backups, correct x-rollcall.backup.repository',
+    );
 }
 
 const configVersion = ({ secrets }: BackupSpec) => secrets?.[BACKUP_SECRET] ?? '';

@@ -6,6 +6,7 @@ import { withoutSharedHttp3 } from '../gateway/limits.ts';
 import { containerName, type DesiredContainer } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
 import { CLUSTER_LABEL } from '../model/labels.ts';
+import { requireData } from '../recovery/require-data.ts';
 import { rejectDuringRestore } from '../restore/record.ts';
 import { isDeployed, serviceChanges } from './changes.ts';
 import type { DesiredApp } from './desired.ts';
@@ -24,7 +25,7 @@ export interface CheckedPlan extends Plan {
 /**
  * Observes the cluster and plans. It changes nothing.
  *
- * @throws CliError `HOST_TAKEN`, `NAME_TAKEN`, `PORT_TAKEN`, `NETWORK_ABSENT`, `SECRET_ABSENT`, `USAGE`
+ * @throws CliError `DATA_MISSING`, `HOST_TAKEN`, `NAME_TAKEN`, `PORT_TAKEN`, `NETWORK_ABSENT`, `SECRET_ABSENT`, `USAGE`
  */
 export async function checkedPlan(requested: DesiredApp, context: DriverContext): Promise<CheckedPlan> {
   const { engine, driver, watchMs } = context;
@@ -50,6 +51,7 @@ export async function checkedPlan(requested: DesiredApp, context: DriverContext)
     specs.filter(({ published }) => !published),
     engine,
   );
+  await requireData(serviceChanges(planned.changes), desired, context);
   const local = [...create, ...start].flatMap(({ spec }) => spec ?? []);
   const secrets = await collectSecrets(local, desired.secrets ?? new Map(), allContainers(context), engine);
   return { ...planned, desired, secrets };

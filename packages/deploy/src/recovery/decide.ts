@@ -4,9 +4,10 @@ import { requireBackedUp } from '../backups/deployed.ts';
 import { CliError } from '../model/errors.ts';
 import { msg, suggest } from '../model/message.ts';
 import { snapshotFor, snapshotsById } from '../restore/choose.ts';
-import { snapshotText } from '../restore/plan.ts';
+import { snapshotText } from '../restore/snapshot-text.ts';
 import { mountName } from '../risks/data.ts';
 import { type Risk, riskyChanges } from '../risks/risk.ts';
+import { dataMissing, lostData, startEmptyOptions } from './missing.ts';
 import type { Presence } from './presence.ts';
 
 export interface Situation extends Result<'list'> {
@@ -42,8 +43,6 @@ export interface Decision {
 /** Certificates never block anything, because a CA issues new ones. */
 const isAppData = ({ kind }: Presence) => kind !== 'certificates';
 const namesOf = (data: readonly { readonly service: string }[]) => data.map(({ service }) => service);
-const startEmptyOptions = (data: readonly Presence[]) =>
-  data.map(({ service }) => `--start-empty ${service}`).join(' ');
 const latestOf = ({ service }: Presence, { snapshots }: Situation) =>
   snapshots.find((each) => each.service === service);
 
@@ -51,27 +50,16 @@ const latestOf = ({ service }: Presence, { snapshots }: Situation) =>
 export function decideDeploy(situation: Situation): Decision {
   const { data, startEmpty, hasRelease } = situation;
   const missing = data.filter(({ state }) => state !== 'present');
-  const saved = missing.flatMap((each) => {
-    const latest = latestOf(each, situation);
-    return latest && !(latest.isEmpty && each.state === 'empty') ? [{ ...each, latest }] : [];
-  });
+  const saved = lostData(data, situation.snapshots);
   const blocked = saved.filter((each) => isAppData(each) && !startEmpty.includes(each.service));
   if (blocked.length > 0) {
-    const names = namesOf(blocked);
-    throw new CliError(
-      'DATA_MISSING',
-      `${names.join(' and ')} would start without the data that the backups have`,
-      {
-        advice: [
-          ...blocked.map(({ service, latest }) => `  ${service}: ${snapshotText(latest)}`),
-          msg`Nothing was changed. To deploy with that data, run ${suggest('restore')}.`,
-          ...(blocked.some(({ left }) => left.length > 0)
-            ? [msg`To include the latest changes, run ${suggest('backup')} first.`]
-            : []),
-          `To start without it, add ${startEmptyOptions(blocked)}. A second copy of the app needs its own name or repository.`,
-        ],
-      },
-    );
+    throw dataMissing(blocked, [
+      msg`Nothing was changed. To deploy with that data, run ${suggest('restore')}.`,
+      ...(blocked.some(({ left }) => left.length > 0)
+        ? [msg`To include the latest changes, run ${suggest('backup')} first.`]
+        : []),
+      `To start without it, add ${startEmptyOptions(blocked)}. A second copy of the app needs its own name or repository.`,
+    ]);
   }
   const unsaved = missing.filter(
     (each) =>

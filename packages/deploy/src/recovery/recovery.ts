@@ -15,6 +15,7 @@ import type { History } from '../releases/history.ts';
 import type { Deployed } from '../releases/transaction.ts';
 import { fillVolumes } from '../restore/fill.ts';
 import { type Decision, decideDeploy, decideRecovery, type RecoveryRequest } from './decide.ts';
+import { listIfMissing } from './missing.ts';
 import { type BackedUp, contentOf, findPresence } from './presence.ts';
 
 export interface DataRequest {
@@ -52,19 +53,7 @@ export async function decideData(
     isResumed: !hasRelease && recovering !== undefined,
   };
   if (recovery) return decideRecovery(recovery, { ...situation, ...(await list()) });
-
-  const missing = data.filter((each) => each.state !== 'present').map(({ service }) => service);
-  try {
-    return decideDeploy({
-      ...situation,
-      ...(missing.length > 0 ? await list() : { exists: true, snapshots: [] }),
-    });
-  } catch (error) {
-    if (!(error instanceof BackupFailure)) throw error;
-    throw error.withAdvice(
-      `Nothing was changed. The server has no data of ${missing.join(' or ')}, so the deploy must first look for backups.`,
-    );
-  }
+  return decideDeploy({ ...situation, ...(await listIfMissing(data, list)) });
 }
 
 /** This also applies while backups are off, and to services that the user wants to start empty. */

@@ -100,6 +100,9 @@ export async function fallBack(release: Release, before: Cluster, failure: Failu
   const { error } = failure;
   const outcome = await returnTo(release, before, failure).catch((second: unknown) => {
     if (!(second instanceof CliError) || second.code === 'CLUSTER_TAKEN_OVER') throw second;
+    // Another rollback would be rejected too.
+    if (second.code === 'DATA_MISSING')
+      return [msg`The app was not rolled back, because ${second.message}. Run ${suggest('restore')}.`];
     return [
       msg`The rollback to release ${release.number} failed: ${second.message}. Try ${suggest('rollback')}.`,
     ];

@@ -85,7 +85,8 @@ export async function chooseTargets(
     )
       return [];
     const snapshot = snapshotFor(service, named, snapshots);
-    return [{ workload: isCertificates ? undefined : requireWorkload(service, context), backup, snapshot }];
+    const workload = isCertificates ? undefined : requireWorkload(service, context);
+    return [{ workload, backup, snapshot, latest: snapshotFor(service, [], snapshots) }];
   });
   if (targets.length > 0) return targets;
   throw new CliError('BACKUP_ABSENT', `no service of ${context.name} is backed up`);

@@ -53,7 +53,12 @@ export async function desiredRestore(
     );
   const parts = planParts(owners, [...separate, ...repositoryDirectories(backups)]);
   const writers = mode === 'check' ? [] : await readWriters(services, parts, history, context);
-  const record = { services, kept: keptName(context.name, new Date()), parts, writers, migrates };
+  const snapshots = targets.map(({ snapshot, latest = snapshot }) => ({
+    service: snapshot.service,
+    id: snapshot.id,
+    latest: latest.id,
+  }));
+  const record = { services, kept: keptName(context.name, new Date()), parts, writers, migrates, snapshots };
   return { ...resumedRestore(record, context), mode, targets, ...(undoes && { undoes: undoes.kept }) };
 }
 
@@ -160,6 +165,7 @@ async function readWriters(
       nodes: starting.map(({ node }) => node),
       isRequired:
         mustRun || starting.some((each) => (role === 'plain' ? isLive(each) : ready.includes(each))),
+      wasDown: !own.some(isUp),
       dependsOn: dependsOn.map((each) => each.service),
     };
   });

@@ -1,21 +1,35 @@
 /** The steps of a restore. See docs/internals/restore.md. */
 import type { SwapReport } from '@rollcall/backup';
-import { timeText } from '@rollcall/schedule';
-import { runBackupProgram } from '../backups/program.ts';
 import { finishJobs } from '../execute/job.ts';
 import type { StepContext } from '../execute/step-context.ts';
 import { isDump } from '../model/built-in.ts';
-import { hasSchedule } from '../model/schedule.ts';
 import { type Change, otherChange } from '../plan/changes.ts';
 import type { DesiredApp } from '../plan/desired.ts';
 import type { Placement } from '../plan/scheduler.ts';
 import { call, type Operation, type Step } from '../plan/steps.ts';
 import { type Risk, riskyChanges } from '../risks/risk.ts';
-import { markRestore, type RestoreRecord, removeScratch, SCRATCH_LABEL } from './record.ts';
-import { commit, discard, goBack, goBackUnlessServing, resume, tolerating, undoneBy } from './settle.ts';
+import { markRestore, type RestoreRecord, removeScratch } from './record.ts';
+import {
+  adoptSnapshots,
+  commit,
+  discard,
+  goBack,
+  goBackUnlessServing,
+  resume,
+  tolerating,
+  undoneBy,
+} from './settle.ts';
+import { snapshotText } from './snapshot-text.ts';
 import { type RestoreTarget, stage, withNewData } from './stage.ts';
 import { createKept, runSwap, type StagedPart, stagedFromKept } from './swap.ts';
-import { isRouted, rejectOtherWriters, startWriters, stopWriters, type WriterWorkload } from './writers.ts';
+import {
+  isRouted,
+  rejectOtherWriters,
+  splitWriters,
+  startWriters,
+  stopWriters,
+  type WriterWorkload,
+} from './writers.ts';
 
 export interface DesiredRestore {
   /** `check` stops before anything changes. `fill` is for a server on which the data is not in use yet. */
@@ -27,10 +41,6 @@ export interface DesiredRestore {
   readonly undoes?: string;
   /** Receives what each snapshot contained, by service. */
   readonly summaries?: Map<string, string>;
-}
-
-export function snapshotText({ id, time }: RestoreTarget['snapshot']): string {
-  return `snapshot ${id.slice(0, 8)} of ${timeText(Date.parse(time))}`;
 }
 
 export function snapshotChange(action: string, { snapshot }: RestoreTarget): Change {
@@ -52,9 +62,7 @@ export function restoringApp(restore: DesiredRestore): DesiredApp {
 
 export function planRestore(restore: DesiredRestore, placement: Placement): Step[] {
   const { mode, record, writers } = restore;
-  // A run may be long, so jobs stop while the site is up. They start last, so that rejected data is never backed up.
-  const jobs = writers.filter(({ spec }) => hasSchedule(spec));
-  const servers = writers.filter((each) => !jobs.includes(each));
+  const { jobs, servers } = splitWriters(writers);
   const holds = servers.filter(isRouted).map(({ service }) => service);
   if (mode === 'resume') {
     const changes = [otherChange('finish', 'an interrupted restore', ...record.services)];
@@ -72,6 +80,7 @@ export function planRestore(restore: DesiredRestore, placement: Placement): Step
       call('stage', async (context) => {
         await markRestore(record, context);
         parts = await stageAll(restore, context);
+        if (mode !== 'check') await runSwap('measure', { parts }, context);
       }),
     ],
     ...undoneBy(discard, 'nothing was changed'),
@@ -110,21 +119,7 @@ export function planRestore(restore: DesiredRestore, placement: Placement): Step
       ],
       ...undone,
       cleanup: [
-        ...(mode === 'restore' ? restore.targets : []).flatMap(({ backup, snapshot }) =>
-          tolerating([
-            call('adopt', async (context) =>
-              runBackupProgram(
-                {
-                  spec: { ...backup.spec, labels: { [SCRATCH_LABEL]: context.name } },
-                  imageId: await context.imageOf(backup),
-                },
-                'adopt',
-                [snapshot.id],
-                context,
-              ),
-            ),
-          ]),
-        ),
+        ...adoptSnapshots(record),
         ...startWriters(jobs, record.migrates, placement, tolerating),
         call('commit', (context) => commit(record, swapped?.hasKept !== false, context)),
       ],

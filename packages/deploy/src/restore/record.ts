@@ -33,6 +33,8 @@ const writer = v.object({
   nodes: names,
   /** The restore fails unless it becomes ready. */
   isRequired: v.boolean(),
+  /** It only starts with the new data, because its old data may be lost. */
+  wasDown: v.optional(v.boolean()),
   dependsOn: names,
 });
 
@@ -43,6 +45,8 @@ const record = v.object({
   parts: v.array(part),
   writers: v.array(writer),
   migrates: v.boolean(),
+  /** The snapshots to adopt once their data is in place. */
+  snapshots: v.optional(v.array(v.object({ service: v.string(), id: v.string(), latest: v.string() }))),
 });
 
 /** A mount whose content a restore may replace. */

@@ -1,4 +1,6 @@
 import { tcpPortOf } from '@rollcall/membership';
+import { runningBackups } from '../backups/deployed.ts';
+import { runBackupProgram } from '../backups/program.ts';
 import { isRecoverable, runSteps } from '../execute/execute.ts';
 import { finishJobs } from '../execute/job.ts';
 import type { StepContext } from '../execute/step-context.ts';
@@ -11,9 +13,9 @@ import type { Placement } from '../plan/scheduler.ts';
 import { call, type Operation, type Step } from '../plan/steps.ts';
 import { containersOf } from '../plan/workload.ts';
 import { readyNow } from '../readiness/wait.ts';
-import { markerName, type RestoreRecord, removeScratch } from './record.ts';
+import { markerName, type RestoreRecord, removeScratch, SCRATCH_LABEL } from './record.ts';
 import { runSwap } from './swap.ts';
-import { isRouted, startWriters, stopWriters, type WriterWorkload } from './writers.ts';
+import { isRouted, splitWriters, startWriters, stopWriters, type WriterWorkload } from './writers.ts';
 
 interface Restoring {
   readonly record: RestoreRecord;
@@ -53,9 +55,28 @@ export async function resume(restore: Restoring, placement: Placement, context: 
     return context.progress.note('the interrupted restore was canceled; the old data is in place');
   }
   await finishJobs({ ...context, ...(await context.read()) });
-  await runSteps([{ operations: startWriters(writers, record.migrates, placement, tolerating) }], context);
+  const { jobs, servers } = splitWriters(writers);
+  const start = (group: WriterWorkload[]) => startWriters(group, record.migrates, placement, tolerating);
+  await runSteps([{ operations: [...start(servers), ...adoptSnapshots(record), ...start(jobs)] }], context);
   context.progress.note('the interrupted restore was completed');
   await commit(record, hasKept, context);
+}
+
+/**
+ * Lets this server's backups continue from the restored snapshots. A server that has taken over since the restore began
+ * keeps the backups, because its snapshots are newer than `latest`.
+ */
+export function adoptSnapshots({ snapshots = [] }: RestoreRecord): Operation[] {
+  return snapshots.flatMap(({ service, id, latest }) =>
+    tolerating([
+      call('adopt', async (context) => {
+        const backup = runningBackups(context).find(({ spec }) => spec.backup.service === service);
+        if (!backup) return;
+        const spec = { ...backup.spec, labels: { [SCRATCH_LABEL]: context.name } };
+        await runBackupProgram({ ...backup, spec }, 'adopt', [id, latest], context);
+      }),
+    ]),
+  );
 }
 
 export async function goBack(
@@ -82,7 +103,8 @@ export async function goBack(
   }
   // The services may need the space.
   await engine.removeVolume(record.kept);
-  await runSteps([{ operations: startWriters(writers, false, placement, tolerating) }], context);
+  const asBefore = writers.map((each) => (each.wasDown ? { ...each, nodes: [] } : each));
+  await runSteps([{ operations: startWriters(asBefore, false, placement, tolerating) }], context);
   await discard(context);
 }
 

@@ -20,6 +20,8 @@ export interface RestoreTarget {
   readonly workload: Workload | undefined;
   readonly backup: Workload;
   readonly snapshot: Snapshot;
+  /** The service's newest snapshot when this one was chosen. */
+  readonly latest?: Snapshot;
 }
 
 /** @param parts those of the target's service */

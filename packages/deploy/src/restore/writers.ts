@@ -8,6 +8,7 @@ import { isNamedWorker } from '../model/endpoints.ts';
 import { CliError } from '../model/errors.ts';
 import { restartPolicyOf } from '../model/extra-settings.ts';
 import { isBelow } from '../model/mounts.ts';
+import { hasSchedule } from '../model/schedule.ts';
 import { allDependencies, planChanges } from '../plan/changes.ts';
 import type { Placement } from '../plan/scheduler.ts';
 import { planStages } from '../plan/stages.ts';
@@ -85,6 +86,12 @@ export function rejectOtherWriters(parts: readonly Part[], known: readonly strin
       },
     );
   }
+}
+
+/** A run may be long, so jobs stop while the site is up. They start last, so that rejected data is never backed up. */
+export function splitWriters(writers: readonly WriterWorkload[]) {
+  const jobs = writers.filter(({ spec }) => hasSchedule(spec));
+  return { jobs, servers: writers.filter((each) => !jobs.includes(each)) };
 }
 
 /** Dependents stop first, so that their requests and jobs can finish. */
