@@ -32,11 +32,7 @@ export function judgeRuns(
     const text = `${service} starts no runs, because it cannot write to its volume.`;
     return excused({ ...common, text, delay: OUTAGE_DELAY }, seen.disks.some(isFull));
   }
-  const ended = schedule.runs.find(({ outcome }) => outcome !== 'running');
-  const isSuperseded = ended !== undefined && (succeededAt ?? 0) > ended.startedAt;
-  const problem = scheduleProblems(schedule, seen.now).find(
-    (each) => each.kind !== 'failed' || !isSuperseded,
-  );
+  const [problem] = scheduleProblems(schedule, seen.now, succeededAt);
   const hasRecovered = (succeededAt ?? schedule.succeededAt ?? 0) > (since ?? 0) - REPORT_AGE_MS;
   if (!problem) return hasRecovered ? 'good' : 'unknown';
   // After a jump of the clock, a scheduler needs a moment to catch up.
