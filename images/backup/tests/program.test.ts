@@ -58,14 +58,14 @@ it('stops a download or a load before the disk is full', async () => {
   await program.shell(`truncate -s 30M ${DATA}/sparse`);
   await program.run('fetch', await program.backUp(), '/to');
   await program.shell(`rm -r /to/*; head -c 21M /dev/urandom > ${DATA}/large`);
-  await expect(program.run('fetch', await program.backUp(), '/to')).rejects.toThrow(/NO_SPACE.*at least/);
+  await expect(program.run('fetch', await program.backUp(), '/to')).rejects.toThrow(/LOW_SPACE.*at least/);
   expect(await program.shell('ls /to')).toBe('');
 
   await program.configure({
     source: { ...custom('true'), restore: 'head -c 20000000 /dev/zero > /to/table; sleep 600' },
   });
   await program.shell('touch /to/db.dump');
-  await expect(program.run('load', '/to')).rejects.toThrow(/NO_SPACE.*must stay free/);
+  await expect(program.run('load', '/to')).rejects.toThrow(/LOW_SPACE.*must stay free/);
 });
 
 it('saves nothing when a dump is killed part-way', async () => {

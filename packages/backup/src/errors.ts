@@ -9,6 +9,7 @@ export const BACKUP_ERRORS = {
   NO_REPOSITORY: 'the repository does not exist',
   LOCKED: 'the repository is locked',
   NO_SPACE: 'a disk is full',
+  LOW_SPACE: 'the server has too little free disk space',
   NO_SNAPSHOT: 'the snapshot does not exist',
   DUMP_FAILED: 'the dump failed',
   INCOMPLETE: 'some files could not be read',

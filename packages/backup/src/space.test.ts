@@ -24,5 +24,5 @@ test('stops a program when the disk is down to its reserve', async () => {
   await sleep('0.3');
   const running = sleep('60');
   disk.bavail = 499;
-  await expect(running).rejects.toMatchObject({ code: 'NO_SPACE' });
+  await expect(running).rejects.toMatchObject({ code: 'LOW_SPACE' });
 });

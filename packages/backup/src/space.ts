@@ -16,7 +16,7 @@ export function shortage(path: string, bytes = 0): BackupError | undefined {
   if (bytes + reserve <= free) return undefined;
   const needed = bytes > 0 ? `at least ${megabytes(bytes)} more` : 'more';
   return new BackupError(
-    'NO_SPACE',
+    'LOW_SPACE',
     `the restore needs ${needed} on the disk of Docker's volumes, where ${megabytes(free)} are free and ` +
       `${megabytes(reserve)} must stay free. To find what you can remove, run \`docker system df\``,
   );
