@@ -2,6 +2,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { type Context, readDisk, steadyNow } from '@rollcall/handler';
 import { type Config, MONITOR_DIRECTORY } from './config.ts';
 import { MINUTE } from './judge/finding.ts';
+import { withRecovery } from './judge/incidents.ts';
 import { judge, NO_MEMORY } from './judge/judge.ts';
 import { ContainerWatch, dockerNetwork } from './observe/containers.ts';
 import { observeNodes } from './observe/nodes.ts';
@@ -95,8 +96,9 @@ export class Monitor {
 
   status(): MonitorStatus {
     const { incidents, expected, backups, outbox, rejected, webhookFailure } = this.#store.state;
+    const open = incidents.map((each) => withRecovery(each, this.#memory.streaks));
     return {
-      problems: [...incidents, webhookFailure ?? [], this.#heartbeatFailure ?? []]
+      problems: [...open, webhookFailure ?? [], this.#heartbeatFailure ?? []]
         .flat()
         .map(({ kind, subject, text, since }) => ({ kind, subject, text, since })),
       backups: expected.services

@@ -70,6 +70,11 @@ function updated(incident: Incident, finding: Finding | undefined): Incident {
   return { ...incident, text: finding.text, recovery: Math.max(incident.recovery, finding.recovery ?? 0) };
 }
 
+/** A problem stays open for a while after its fault, and must not read as a current fault then. */
+export function withRecovery(incident: Incident, { progress }: Streaks): Incident {
+  return progress.has(incident.key) ? { ...incident, text: `Recovering from: ${incident.text}` } : incident;
+}
+
 export function firing({ kind, subject, text }: Incident): Notice {
   return { status: 'firing', kind, subject, text };
 }

@@ -13,6 +13,7 @@ import type {
 import type { Expected } from '../protocol.ts';
 import { NEW_STATE, type State } from '../state.ts';
 import { HOUR, MINUTE } from './finding.ts';
+import { withRecovery } from './incidents.ts';
 import { judge, NO_MEMORY } from './judge.ts';
 
 const START = Date.UTC(2026, 0);
@@ -93,6 +94,10 @@ class Timeline {
     });
   }
 
+  problems(): string[] {
+    return this.state.incidents.map((each) => withRecovery(each, this.#memory.streaks).text);
+  }
+
   replaceMonitor(): void {
     this.state = JSON.parse(JSON.stringify(this.state));
     this.#memory = NO_MEMORY;
@@ -137,6 +142,17 @@ describe('a service', () => {
       }),
       { numRuns: 20 },
     );
+  });
+
+  it('is listed as recovering only while its checks are good', () => {
+    const app = new Timeline({ services: [WEB] });
+    const down = 'web is down: it is not running.';
+    app.pass(4);
+    expect(app.problems()).toEqual([down]);
+    app.pass(1, { nodes: [web()] });
+    expect(app.problems()).toEqual([`Recovering from: ${down}`]);
+    app.pass(1);
+    expect(app.problems()).toEqual([down]);
   });
 
   it('may be down during a command, but not for half an hour', () => {
