@@ -53,6 +53,15 @@ it('copies SQLite databases consistently under writes, with the other files, own
   await expect(program.backUp()).rejects.toThrow('BECAME_EMPTY');
 });
 
+it('warns of an SQLite database that is saved as an ordinary file', async () => {
+  const program = await Program.start(stage, { repository, app: 'unsafe' });
+  await program.shell(`sqlite3 ${DATA}/app.db 'CREATE TABLE notes (text)'`);
+  const warning = expect.stringContaining('"/data/app.db" is an SQLite database');
+  const { snapshot, warnings } = await program.run('backup');
+  expect(warnings).toEqual([warning]);
+  expect(await program.run('fetch', snapshot.id, '/to')).toEqual({ summary: warning });
+});
+
 it('stops a download or a load before the disk is full', async () => {
   const program = await Program.start(stage, { repository, app: 'space' }, { tmpfs: { '/to': 'size=20m' } });
   await program.shell(`truncate -s 30M ${DATA}/sparse`);

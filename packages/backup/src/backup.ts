@@ -1,6 +1,6 @@
 /** One backup of one service: the guards, the snapshot, and then retention. */
 import { rm, stat } from 'node:fs/promises';
-import { type BackupConfig, STATE_DIRECTORY } from './config.ts';
+import { type BackupConfig, FILES_DIRECTORY, STATE_DIRECTORY } from './config.ts';
 import { checkContent, checkOrigin, ownIdentity } from './lineage.ts';
 import { withLock } from './lock.ts';
 import { CACHE_DIRECTORY } from './repository/access.ts';
@@ -11,7 +11,7 @@ import { listSnapshots, tagsOf } from './repository/snapshots.ts';
 import type { Reason, Result } from './results.ts';
 import { filesIn, ignoreMissing, surveyVolumes } from './sources/files.ts';
 import { databaseOf, dumpName } from './sources/kinds.ts';
-import { removeCopies, surveySqlite } from './sources/sqlite.ts';
+import { removeCopies, sqliteWarnings, surveySqlite } from './sources/sqlite.ts';
 
 /** This covers a database that is restarting. */
 const CONNECT_WAIT_MS = 15_000;
@@ -76,7 +76,10 @@ async function openSource(config: BackupConfig, signal: AbortSignal) {
     const save = (target: Target) => saveDump(target, dumpName(config), database.dump());
     return { ...(await database.survey()), save };
   }
-  const files = config.source.kind === 'sqlite' ? await surveySqlite(options) : await surveyVolumes();
+  const files =
+    config.source.kind === 'sqlite'
+      ? await surveySqlite(options)
+      : { ...(await surveyVolumes()), warnings: await sqliteWarnings(FILES_DIRECTORY, signal) };
   return { ...files, save: (target: Target) => saveFiles(target, files) };
 }
 

@@ -9,7 +9,7 @@ import { findSnapshot, listSnapshots } from './repository/snapshots.ts';
 import { counted } from './sources/database.ts';
 import { FILES_NAME, filesIn } from './sources/files.ts';
 import { databaseOf, dumpName } from './sources/kinds.ts';
-import { COPIES_NAME } from './sources/sqlite.ts';
+import { COPIES_NAME, sqliteWarnings } from './sources/sqlite.ts';
 import { shortage } from './space.ts';
 
 /** The server runs its init scripts first. */
@@ -52,7 +52,8 @@ export async function fetchSnapshot(
   const databases = await countFiles(directory);
   await restore(FILES_NAME);
   const files = counted(await countFiles(directory), 'file');
-  return kind === 'sqlite' ? `${files}, including ${counted(databases, 'SQLite database')}` : files;
+  if (kind === 'sqlite') return `${files}, including ${counted(databases, 'SQLite database')}`;
+  return [files, ...(await sqliteWarnings(directory))].join('; ');
 }
 
 /** The least that a snapshot's files occupy. Their sizes also count holes, which a restore does not write. */

@@ -1,7 +1,7 @@
 /** Volumes with SQLite databases. A consistent copy of each database stands in for its live files. */
 import { existsSync, type Stats } from 'node:fs';
-import { chmod, chown, mkdir, open, rename, rm } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { chmod, chown, lstat, mkdir, open, rename, rm } from 'node:fs/promises';
+import { dirname, join, relative } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { FILES_DIRECTORY } from '../config.ts';
 import { BackupError } from '../errors.ts';
@@ -55,6 +55,25 @@ export async function surveySqlite(options: ProgramOptions): Promise<Survey & Fi
   const others = volumes.content === 'none' ? 'none' : 'some';
   const content = contentOf(tables) === 'data' ? 'data' : others;
   return { ...volumes, names: [...volumes.names, COPIES_NAME], content, warnings };
+}
+
+/** Warns of a database among files that are saved as `volumes`. It opens only likely names, because there may be millions. */
+export async function sqliteWarnings(directory: string, signal?: AbortSignal): Promise<string[]> {
+  try {
+    for await (const file of filesIn(directory)) {
+      if (signal?.aborted) break;
+      if (!/(\.(db|sqlite)3?|-wal|-journal)$/i.test(file)) continue;
+      const path = file.replace(/-(wal|journal)$/, '');
+      if (!(await lstat(path).catch(ignoreMissing))?.isFile() || !(await databaseStats(path))) continue;
+      const name = JSON.stringify(`/${relative(directory, path)}`);
+      return [
+        `${name} is an SQLite database, and its copy may be inconsistent. Under x-rollcall.backup.services, use \`sqlite\` instead of \`volumes\`.`,
+      ];
+    }
+  } catch {
+    // restic reports the files that cannot be read.
+  }
+  return [];
 }
 
 export async function removeCopies(): Promise<void> {

@@ -23,6 +23,7 @@ import { repositorySpec } from './spec.ts';
 type Template = Pick<DesiredContainer, 'spec' | 'imageId'>;
 
 const DETAIL_LINES_MAX = 15;
+const NO_CLIENT = /spawn (psql|pg_|mysql|mariadb)\S* ENOENT/;
 
 export class BackupFailure extends CliError {
   readonly reason: BackupErrorCode;
@@ -39,13 +40,16 @@ export class BackupFailure extends CliError {
         ? `the backup of ${service} failed`
         : `cannot use the backups${service ? ` of ${service}` : ''}`;
     super('BACKUP_FAILED', `${what}: ${cause}`, {
-      advice: [...details.slice(-DETAIL_LINES_MAX).map((line) => `  ${line}`), ...adviceFor(reason, service)],
+      advice: [
+        ...details.slice(-DETAIL_LINES_MAX).map((line) => `  ${line}`),
+        ...adviceFor(reason, output, service),
+      ],
     });
     this.reason = reason;
   }
 }
 
-function adviceFor(reason: BackupErrorCode, service = 'SERVICE'): Text[] {
+function adviceFor(reason: BackupErrorCode, output: string, service = 'SERVICE'): Text[] {
   const force = suggest(`backup ${service} --force`);
   const choice = msg`To get the saved data back, run ${suggest(`restore ${service}`)}. If this server has the right data, run ${force}.`;
   const advice: Partial<Record<BackupErrorCode, Text>> = {
@@ -59,10 +63,12 @@ function adviceFor(reason: BackupErrorCode, service = 'SERVICE'): Text[] {
       'Check the credentials under x-rollcall.backup, and their permissions. An ssh-key must have no passphrase.',
     UNTRUSTED:
       'Check x-rollcall.backup.ca, or known-hosts for SFTP: the output of `ssh-keyscan -p PORT HOST`.',
-    NO_REPOSITORY: msg`If it was deleted on purpose, ${force} creates a new one.`,
+    NO_REPOSITORY: msg`Check x-rollcall.backup.repository, and that its disk is mounted. If it was deleted on purpose, ${force} creates a new one.`,
     LOCKED: 'Try again when the other restic command has finished.',
     NO_SPACE: 'Free some space in the repository or on the server.',
-    DUMP_FAILED: `Check that ${service} is running, and that it accepts the login in its environment.`,
+    DUMP_FAILED: NO_CLIENT.test(output)
+      ? `The image of ${service} lacks that program. Check that x-rollcall.backup.services.${service} names the right kind of database.`
+      : `Check that ${service} is running, and that it accepts the login in its environment.`,
     FOREIGN_HISTORY: choice,
     BECAME_EMPTY: choice,
   };
@@ -116,7 +122,21 @@ export async function runBackupProgram<S extends Subcommand>(
   const outcome = parseOutcome(subcommand, output);
   if (outcome && 'result' in outcome) return outcome.result;
   const { code = 'FAILED', message = `${output}\nIt exited with code ${exitCode}.` } = outcome?.error ?? {};
-  throw new BackupFailure(subcommand, template.spec.backup?.service, code, message);
+  throw new BackupFailure(
+    subcommand,
+    template.spec.backup?.service,
+    code,
+    withServerPaths(message, template.spec),
+  );
+}
+
+/** restic only knows where a directory is mounted. */
+export function withServerPaths(message: string, backup: Spec): string {
+  return message.replaceAll(REPOSITORY_DIRECTORY, (mount) => repositoryDirectory(backup) || mount);
+}
+
+function repositoryDirectory({ volumes }: Spec): string | undefined {
+  return volumeSource(volumes?.[REPOSITORY_DIRECTORY] ?? '');
 }
 
 /** Runs a subcommand that only concerns the repository. It needs no cluster. @throws BackupFailure */
@@ -138,7 +158,7 @@ export async function openRepository<S extends 'list' | 'verify'>(
 
 /** Lists the app's snapshots, newest first. It changes nothing. @throws BackupFailure */
 export async function listSnapshots(backup: Spec, context: DriverContext): Promise<Result<'list'>> {
-  const directory = volumeSource(backup.volumes?.[REPOSITORY_DIRECTORY] ?? '');
+  const directory = repositoryDirectory(backup);
   // A mount would create it.
   if (directory && !(await context.engine.hostFiles.exists(directory)))
     return { exists: false, snapshots: [] };

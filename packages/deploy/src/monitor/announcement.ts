@@ -19,6 +19,7 @@ const CAUSES: Partial<Record<CliErrorCode, string>> = {
   NODE_DOWN: 'a container exited',
   BAD_RESPONSES: 'the new nodes responded with errors',
   JOB_FAILED: 'a migration or another job did not succeed',
+  BACKUP_FAILED: 'a backup could not be saved or read',
   ENGINE_ABSENT: 'the connection to the server was lost',
 };
 const ROLLING_BACK: readonly CliErrorCode[] = ['NOT_READY', 'NODE_DOWN', 'BAD_RESPONSES'];
