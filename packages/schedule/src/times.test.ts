@@ -15,6 +15,7 @@ it.each([
   ['0 6 * *', 'five fields'],
   ['0 0 6 * * * 2099', 'five fields'],
   ['2099-01-01T00:00:00', 'five fields'],
+  ['Daily', 'write "@daily"'],
   ['@reboot', 'five fields'],
   ['0 24 * * *', 'hour: 24'],
   ['*/90 * * * *', 'steps'],

@@ -3,6 +3,8 @@ import { Cron } from 'croner';
 /** The schedule of a task that runs only on request. */
 export const MANUAL = 'manual';
 
+const NICKNAME = /^@(hourly|daily|midnight|weekly|monthly|yearly|annually)$/;
+
 export interface Times {
   /** A result of `parseCron`. */
   readonly cron: string;
@@ -19,8 +21,9 @@ export function parseCron(text: string): string | undefined {
 export function cronProblem(text: string): string | undefined {
   const cron = normalized(text);
   if (cron === MANUAL) return undefined;
+  if (NICKNAME.test(`@${cron}`)) return `write "@${cron}", with the quotes`;
   // Croner also accepts a date, or a field for the year. Such a schedule would silently run out.
-  if (!/^(@(hourly|daily|midnight|weekly|monthly|yearly|annually)|[^ :@]+( [^ :@]+){4,5})$/.test(cron))
+  if (!NICKNAME.test(cron) && !/^[^ :@]+( [^ :@]+){4,5}$/.test(cron))
     return 'it needs five fields (minute, hour, day, month, weekday), as in "0 6 * * 1", or six with leading seconds';
   try {
     return new Cron(cron, { utcOffset: 0 }).nextRun() ? undefined : 'no date matches it';

@@ -83,7 +83,7 @@ test('a job runs exactly once per tick across five deploys', async () => {
   );
   expect(ticks.map((tick) => tick - Math.min(...ticks))).toEqual([...ticks.keys()]);
   expect(ticks).toHaveLength(runs[0].number);
-  expect(await rollcall('logs report')).toContain('report of version 6');
+  expect(await rollcall('logs report --app')).toContain('report of version 6');
 });
 
 test('a deploy lets a run finish, and keeps the job paused', async () => {

@@ -14,6 +14,7 @@ import {
 import { EXTENSION, extensionOf } from './extension.ts';
 import { mergedExtensions, withExtensions } from './merge.ts';
 import { invalidFile, type Problem, problemLines } from './problems.ts';
+import { unquotedSchedules } from './unquoted.ts';
 import { type Mapping, mappingAt } from './values.ts';
 import { parseResolved, parseWritten } from './yaml.ts';
 
@@ -94,7 +95,9 @@ export class Project {
     name?: string,
   ): Promise<{ document: unknown; warnings: string[] }> {
     const [{ yaml, warnings }, merged] = await Promise.all([
-      this.compose.config(options, name),
+      this.compose.config(options, name).catch((error: unknown) => {
+        throw error instanceof CliError ? error.withAdvice(...this.files.flatMap(unquotedSchedules)) : error;
+      }),
       mergedExtensions(this.files, async (text) =>
         text.includes('$') ? (await this.interpolate({ text })).text : text,
       ),

@@ -80,7 +80,6 @@ async function act(
     await setJobPaused(service, action === 'pause', context);
     return `${service} is ${action === 'pause' ? 'paused' : 'no longer paused'}`;
   }
-  context.progress.waiting(`the run of ${service}; Ctrl-C does not affect it`);
   const run = await runJobNow(service, context);
   context.progress.end();
   const result = `run ${run.number} of ${service}: ${outcomeText(run)}`;

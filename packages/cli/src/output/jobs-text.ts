@@ -26,10 +26,11 @@ export function jobLine(job: ScheduledJob, now: number) {
 }
 
 export function jobsText(jobs: readonly ScheduledJob[], now: number, paint: Paint): Text {
-  const rows = jobs.map(({ service, active }) => {
+  const rows = jobs.map(({ service, active, succeededAt }) => {
     if (!active) return [service, '-', '-', '-', '-'];
     const { cron, timezone, runs } = active.status;
-    const last = runs[0] ? `${age(now - runs[0].startedAt)} ago, ${painted(runs[0], paint)}` : 'never';
+    const never = succeededAt ? `never (a command backed up ${age(now - succeededAt)} ago)` : 'never';
+    const last = runs[0] ? `${age(now - runs[0].startedAt)} ago, ${painted(runs[0], paint)}` : never;
     return [service, cron, timezone, nextText(active.status, now), last];
   });
   const problems = jobs.flatMap((job) => problemsOf(job, now).map((text) => `${job.service}: ${text}`));

@@ -9,6 +9,7 @@ import {
   scheduleStatus,
 } from '@rollcall/schedule';
 import * as v from 'valibot';
+import type { DeployContext } from '../context.ts';
 import { execProgram } from '../engine/exec-program.ts';
 import { all, poll, type Waiting } from '../model/async.ts';
 import { didYouMean } from '../model/closest.ts';
@@ -31,7 +32,7 @@ export interface ScheduledJob {
   readonly succeededAt?: number | undefined;
 }
 
-type JobContext = Waiting & { read(): Promise<Cluster> };
+type JobContext = Waiting & Pick<DeployContext, 'progress'> & { read(): Promise<Cluster> };
 
 const jobStatus = v.object({ schedule: scheduleStatus });
 
@@ -87,6 +88,7 @@ export async function setJobPaused(service: string, isPaused: boolean, context: 
  */
 export async function runJobNow(service: string, context: JobContext): Promise<Run> {
   const before = await setFile(await context.read(), service, REQUESTED_FILE, true);
+  context.progress.waiting(`the run of ${service}; Ctrl-C does not affect it`);
   const isNew = ({ number }: Run) => number > (before.runs[0]?.number ?? 0);
   return await untilJob(service, context, ({ runs }) =>
     runs.findLast((run) => isNew(run) && run.isRequested && run.outcome !== 'running'),
