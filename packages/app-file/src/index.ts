@@ -1,5 +1,5 @@
 export { backedUpServices, dataGuard } from './backup/data-guard.ts';
-export { repositoryAccess } from './backup/services.ts';
+export { readRepository, repositoryAccess } from './backup/services.ts';
 export { withUsableBind } from './balancers.ts';
 export { Checkout } from './checkout.ts';
 export { desiredApp } from './desired.ts';

@@ -147,6 +147,8 @@ test('a killed dump gives one message and no snapshot', async () => {
 test('a restore sends only its own message', async () => {
   await app.succeed('restore db --yes --ready-limit 600');
   await inbox.expect(/^succeeded restore: The restore of db finished.$/);
+  await app.succeed('restore --undo --yes --ready-limit 600');
+  await inbox.expect(/^succeeded restore: The reversal of the restore of db finished.$/);
   await inbox.expectSilence();
 });
 

@@ -25,7 +25,9 @@ afterAll(() => app?.close());
 
 test('a check and an unconfirmed restore change nothing', async () => {
   const before = await objects();
-  expect(await app.rollcall('restore --check db')).toMatch(/db can be restored: .*1 table.*\nexit 0\n$/);
+  const checked = await app.rollcall('restore --check db');
+  expect(checked).not.toContain('uses the deployed settings');
+  expect(checked).toMatch(/db can be restored: .*1 table.*\nexit 0\n$/);
   expect(await app.rollcall('restore')).toMatch(
     /stop +db.*restore +db +snapshot.*need confirmation.*exit 1\n$/s,
   );

@@ -109,7 +109,8 @@ function namedSource(kind: Exclude<Source['kind'], 'custom'>, target: Spec): Sou
   return kind === 'volumes' || kind === 'sqlite' ? { kind } : databaseSource(kind, target);
 }
 
-async function readRepository(keys: BackupKeys, project: Files): Promise<RepositoryConfig> {
+/** @throws CliError `APP_FILE_INVALID` */
+export async function readRepository(keys: BackupKeys, project: Files): Promise<RepositoryConfig> {
   const read = (key: 'ssh-key' | 'known-hosts' | 'ca', content: Content) =>
     contentOrFile(keys[key], ['backup', key], content, project);
   const { repository: location = '', password = '', environment } = keys;

@@ -63,3 +63,7 @@ it.each([true, false])(
     expect(text.includes('uses the number of nodes in that file')).toBe(isFromFile);
   },
 );
+
+it('`restore --check` on an empty server suggests a restore, because a deploy would lack the data', async () => {
+  expect(await runUnlocked('restore --check')).toMatch(/CLUSTER_ABSENT.*rollcall restore` deploys it/s);
+});

@@ -25,7 +25,7 @@ import {
 } from './options/common-options.ts';
 import { flag, list, single } from './options/options.ts';
 import { defineCommand } from './parser/command.ts';
-import { recoverIfLost } from './recover.ts';
+import { recoverIfLost, warnOfUntestedSettings } from './recover.ts';
 
 const CONFLICTS = [
   ['undo', 'check'],
@@ -98,7 +98,17 @@ export const restore = defineCommand({
       return;
     }
     if (!check && !undo && (await recoverIfLost(values, cluster, host))) return;
+    if (check && cluster.hasAppFile && cluster.containers.length === 0) {
+      throw new CliError(
+        'CLUSTER_ABSENT',
+        `--check needs a deployed app, but ${cluster.name} is not at ${cluster.engine.host}`,
+        {
+          advice: msg`${suggest('backups')} lists its snapshots, and ${suggest('restore')} deploys it with their data.`,
+        },
+      );
+    }
     await requireCluster(cluster);
+    if (check) await warnOfUntestedSettings(values, cluster, host);
     const context = createContext(driver, cluster, host);
     const history = await History.read(cluster);
     const request = {
@@ -112,7 +122,7 @@ export const restore = defineCommand({
     const desired = restoringApp({ ...restoring, summaries });
     const guard = check ? {} : guardAt(location, history, async () => restoreRisks(restoring));
     const source = request.undoes?.kept ?? 'its backups';
-    const action = `restore of ${restoring.record.services.join(', ')}`;
+    const action = `${undo ? 'reversal of the ' : ''}restore of ${restoring.record.services.join(', ')}`;
     const announcement = check ? 'none' : ({ kind: 'restore', action } as const);
     if (!(await change({ driver, cluster, desired, source, announcement, ...guard }, values, host))) return;
     for (const service of restoring.record.services) {

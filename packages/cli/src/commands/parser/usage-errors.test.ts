@@ -22,6 +22,7 @@ it.each([
   ['logs -f staging.yaml', 'did you mean --file staging.yaml?'],
   ['logs web -f env/staging.yml', 'did you mean --file env/staging.yml?'],
   ['add shop 8080', 'did you mean --port 8080?'],
+  ['recover', 'Restore data from a backup'],
   ['exec web sh', 'after --'],
 ])('`%s` is rejected with a correction', async (line, correction) => {
   const host = recordingHost();

@@ -25,6 +25,8 @@ const SYNONYMS: ReadonlyMap<string, readonly string[]> = new Map([
   ['describe', ['why', 'ps']],
   ['events', ['why', 'logs']],
   ['history', ['releases', 'why']],
+  ['recover', ['restore']],
+  ['recovery', ['restore']],
   ['config', ['render']],
   ['join', ['add']],
   ['connect', ['add']],
