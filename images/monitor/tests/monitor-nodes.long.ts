@@ -26,9 +26,9 @@ it('finds a worker that keeps crashing, but not one that exits on purpose or is 
     'until sleep 1; test -e /code; do :; done; code=$(cat /code); rm /code; exit $code',
   );
   await app.watch({ services: [{ kind: 'worker', service: 'mail', nodes: ['mail1'] }] });
-  // A worker needs several of this monitor's checks to become ready again, so use a slower one.
+  // A restarted worker must be ready within four checks, or it counts as down, so use a slower monitor.
   await app.monitor.container.stop();
-  await app.startMonitor({ intervalMs: 2_000 });
+  await app.startMonitor({ intervalMs: 5_000 });
   await app.tell({ quietSeconds: 0 });
   const exit = async (code: number) => {
     await app.silence(0);
