@@ -21,13 +21,13 @@ export async function swapCommand(json = ''): Promise<SwapReport> {
   };
 }
 
-async function act({ action, ...swap }: SwapRequest): Promise<undefined> {
-  if (action === 'apply') await apply(swap, run);
-  if (action === 'revert') await revert(swap, run);
-  if (action === 'measure' && swap.parts[0]) {
+async function act({ action, checksSpace, ...swap }: SwapRequest): Promise<undefined> {
+  if (checksSpace && swap.parts[0]) {
     const error = shortage(swap.parts[0].staged, await neededBytes(swap, run));
     if (error) throw error;
   }
+  if (action === 'apply') await apply(swap, run);
+  if (action === 'revert') await revert(swap, run);
   for (const part of swap.parts) {
     if (action === 'inspect' && kindOf(part.staged)) rejectMountPoints(part);
     // A database that does not start as root cannot take ownership of its directory.

@@ -14,7 +14,9 @@ const part = v.object({
 });
 
 export const swapRequest = v.object({
-  action: v.picklist(['prepare', 'inspect', 'measure', 'apply', 'revert', 'status']),
+  action: v.picklist(['prepare', 'inspect', 'apply', 'revert', 'status']),
+  /** Fails if `apply` would lack space. A server may have an older image, which would reject this as an action. */
+  checksSpace: v.optional(v.boolean()),
   /** The volume that keeps the old data. */
   kept: absolute,
   parts: v.array(part),

@@ -80,7 +80,7 @@ export function planRestore(restore: DesiredRestore, placement: Placement): Step
       call('stage', async (context) => {
         await markRestore(record, context);
         parts = await stageAll(restore, context);
-        if (mode !== 'check') await runSwap('measure', { parts }, context);
+        if (mode !== 'check') await runSwap('status', { parts, checksSpace: true }, context);
       }),
     ],
     ...undoneBy(discard, 'nothing was changed'),

@@ -51,10 +51,15 @@ export function stagedFromKept(part: Part, volume: string): StagedPart {
   return { ...part, staged: { volume, path: `replaced/${copyName(part)}` } };
 }
 
+interface SwapOptions extends Pick<SwapRequest, 'checksSpace'> {
+  readonly parts: readonly StagedPart[];
+  readonly kept?: string;
+}
+
 /** @throws CliError `RESTORE_FAILED` */
 export async function runSwap(
   action: SwapRequest['action'],
-  { parts, kept }: { readonly parts: readonly StagedPart[]; readonly kept?: string },
+  { parts, kept, checksSpace }: SwapOptions,
   context: StepContext,
 ): Promise<SwapReport> {
   const { name, engine } = context;
@@ -66,6 +71,7 @@ export async function runSwap(
   };
   const request: SwapRequest = {
     action,
+    checksSpace,
     kept: mount(kept, '/kept', writes),
     parts: parts.map(({ staged, ...part }, index) => ({
       name: copyName(part),
