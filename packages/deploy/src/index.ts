@@ -362,6 +362,7 @@ export { servingNodes } from './readiness/serving.ts';
 export { untilReady } from './readiness/wait.ts';
 export { type BackedUp, findPresence } from './recovery/presence.ts';
 export { type DataRequest, decideData, withData } from './recovery/recovery.ts';
+export { requireData } from './recovery/require-data.ts';
 export type { AppRecord, Repository } from './releases/app-record.ts';
 export type { BuildRecord } from './releases/build-record.ts';
 export { withEqualImage } from './releases/equal-images.ts';

@@ -21,6 +21,7 @@ interface Case {
   readonly server?: Record<string, boolean>;
   readonly recovering?: string[];
   readonly isBackedUp?: boolean;
+  readonly kind?: 'volumes' | 'sqlite';
   readonly count?: number;
   readonly whole?: 'deploy';
 }
@@ -32,6 +33,7 @@ async function start(given: Case): Promise<void> {
     server = {},
     recovering,
     isBackedUp = true,
+    kind = 'volumes',
     count = 1,
     whole,
   } = given;
@@ -45,7 +47,7 @@ async function start(given: Case): Promise<void> {
   };
   const mounts = [{ type: 'volume' as const, source: 'db', path: '/data', isWritable: true }];
   const all = state ? [plainContainer('db1', { mounts, state })] : [];
-  const workloads = isBackedUp ? [{ spec: { backup: { service: 'db', kind: 'volumes' } } }] : [];
+  const workloads = isBackedUp ? [{ spec: { backup: { service: 'db', kind } } }] : [];
   await requireData(
     [{ service: 'db', count, spec: { isFromFile: true, volumes } } as ServiceChange],
     { workloads, whole } as unknown as DesiredApp,
@@ -55,7 +57,11 @@ async function start(given: Case): Promise<void> {
 
 test.each<[string, Case]>([
   ['a deleted container and volume', {}],
-  ['a stopped service whose files were deleted', { state: 'exited', server: { db: false } }],
+  [
+    "an earlier release's empty volume",
+    { state: 'running', volumes: { '/data': 'old:/data' }, server: { old: false } },
+  ],
+  ['a stopped database whose files were deleted', { kind: 'sqlite', state: 'exited', server: { db: false } }],
   ["an earlier release's deleted volume", { state: 'running', volumes: { '/data': 'old:/data' } }],
   [
     'half restored data, even without a backup node',
@@ -68,6 +74,8 @@ test.each<[string, Case]>([
 test.each<[string, Case]>([
   ['a running service', { state: 'running' }],
   ['a stopped service with data', { state: 'exited', server: { db: true } }],
+  ['a crash loop with an empty volume for files', { state: 'restarting', server: { db: false } }],
+  ['a stopped service with an empty volume for files', { state: 'exited', server: { db: false } }],
   ['a release from before the volume', { state: 'running', volumes: {} }],
   ['the old volume, after a failed recovery into another', { server: { db: true }, recovering: ['new'] }],
   ['a service without backups', { isBackedUp: false }],

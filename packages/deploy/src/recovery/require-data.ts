@@ -13,15 +13,15 @@ import { serviceContainers } from '../plan/workload.ts';
 import { History } from '../releases/history.ts';
 import { writtenMounts } from '../risks/data.ts';
 import { dataMissing, listIfMissing, lostData, startEmptyOptions } from './missing.ts';
-import { findPresence } from './presence.ts';
+import { findPresence, type Presence } from './presence.ts';
 
 /**
- * Rejects a plan that starts a service without its data, such as a rollback after a failed recovery.
+ * Rejects a command that starts a service without its data, such as a rollback after a failed recovery.
  *
  * @throws CliError `BACKUP_FAILED`, `DATA_MISSING`
  */
 export async function requireData(
-  changes: readonly ServiceChange[],
+  changes: readonly Pick<ServiceChange, 'service' | 'count' | 'spec'>[],
   desired: DesiredApp,
   context: DriverContext,
 ): Promise<void> {
@@ -43,8 +43,7 @@ export async function requireData(
     return backup ? [{ ...backup.spec.backup, spec }] : [];
   });
   const found = await all(entries, (each) => findPresence(each, [], context));
-  // A release from before the service had a volume has no data to lose.
-  const data = found.filter(({ sources, left }) => sources.length > 0 || left.length === 0);
+  const data = found.filter(needsData);
   const { secrets = context.secrets } = desired;
   const { snapshots } = await listIfMissing(data, () => listSnapshots(any.spec, { ...context, secrets }));
   const lost = lostData(data, snapshots);
@@ -58,6 +57,13 @@ export async function requireData(
     ),
     msg`To start without it, run ${suggest(`deploy ${startEmptyOptions(lost)}`)}.`,
   ]);
+}
+
+function needsData({ kind, state, sources, left }: Presence): boolean {
+  // A release from before the service had a volume has no data to lose.
+  if (left.length > 0) return sources.length > 0;
+  // Unlike a database, a service may have no files. That must not block its rollback once it has crashed.
+  return kind !== 'volumes' || state !== 'empty';
 }
 
 /** A recovery may have stopped before it created any backup node. */

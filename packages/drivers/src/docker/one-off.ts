@@ -4,7 +4,7 @@ import {
   type AttachedProcess,
   type Cluster,
   createOneOff,
-  type DeployContext,
+  type DriverContext,
   type Engine,
   type EngineContainer,
   type ExecOptions,
@@ -12,6 +12,7 @@ import {
   HOLDER_LABEL,
   oneOffContainers,
   rejectDuringRestore,
+  requireData,
   TERMINAL_LABEL,
   type TemplateContainer,
 } from '@rollcall/deploy';
@@ -27,10 +28,12 @@ const IN_CONTAINER = ['/opt/rollcall/bin/in-container', '-d', '.', '-p', 'ROLLCA
 export async function startOneOff(
   { service, role, spec, imageId }: TemplateContainer,
   { command, env, user, hasTerminal, signal }: ExecOptions,
-  context: DeployContext,
+  context: DriverContext,
 ): Promise<AttachedProcess> {
   const { engine } = context;
   rejectDuringRestore(context, service);
+  // A migration would create an empty database, which the next deploy would take for the lost one.
+  if (service) await requireData([{ service, count: 1, spec }], {}, context);
   for (const { id } of abandonedContainers(context)) await engine.remove(id);
   const container = {
     node: `${service}-run-${randomBytes(4).toString('hex')}`,
