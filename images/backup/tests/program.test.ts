@@ -39,7 +39,7 @@ it('copies SQLite databases consistently under writes, with the other files, own
   expect(warnings).toEqual([expect.stringContaining('/data/damaged is a damaged')]);
 
   expect(await program.run('fetch', snapshot.id, '/to')).toEqual({
-    summary: '5 files, including 3 SQLite databases',
+    summary: '5 files, including 3 SQLite databases; /data/damaged is a damaged SQLite database',
   });
   const listing = (path: string) => program.shell(`cd ${path}; stat -c '%N %a %u:%g' . *`);
   expect(await listing('/to/data')).toBe(await listing(DATA));
@@ -52,6 +52,26 @@ it('copies SQLite databases consistently under writes, with the other files, own
   );
   await expect(program.backUp()).rejects.toThrow('BECAME_EMPTY');
 });
+
+it.each(['NOCASE', 'custom'])(
+  'rejects an SQLite database with a newly damaged page (collation: %s)',
+  async (name) => {
+    const program = await Program.start(stage, {
+      repository,
+      app: `page-${name}`,
+      source: { kind: 'sqlite' },
+    });
+    const sql = `CREATE TABLE notes (text COLLATE NOCASE UNIQUE); INSERT INTO notes VALUES (1);
+    PRAGMA writable_schema = ON; UPDATE sqlite_master SET sql = replace(sql, 'NOCASE', '${name}')`;
+    await program.shell(`sqlite3 ${DATA}/app.db '.dbconfig defensive off' "$1"`, sql);
+    expect((await program.run('backup')).warnings).toEqual([]);
+    await program.shell(`dd if=/dev/zero of=${DATA}/app.db bs=4096 seek=2 count=1 conv=notrunc`);
+    await expect(program.backUp()).rejects.toThrow(/BECAME_DAMAGED.*app\.db/);
+    await program.backUp('--force');
+    const { summary } = await program.run('fetch', await program.backUp(), '/to');
+    expect(summary).toContain('/data/app.db is a damaged');
+  },
+);
 
 it('warns of an SQLite database that is saved as an ordinary file', async () => {
   const program = await Program.start(stage, { repository, app: 'unsafe' });

@@ -11,7 +11,7 @@ import { listSnapshots, tagsOf } from './repository/snapshots.ts';
 import type { Reason, Result } from './results.ts';
 import { filesIn, ignoreMissing, surveyVolumes } from './sources/files.ts';
 import { databaseOf, dumpName } from './sources/kinds.ts';
-import { removeCopies, sqliteWarnings, surveySqlite } from './sources/sqlite.ts';
+import { rejectNewDamage, removeCopies, sqliteWarnings, surveySqlite } from './sources/sqlite.ts';
 
 /** This covers a database that is restarting. */
 const CONNECT_WAIT_MS = 15_000;
@@ -52,7 +52,8 @@ async function backUpAlone(
   const earlier = all.filter((each) => each.service === service);
   const [latest] = earlier;
   if (latest && !force) checkOrigin(identity, latest);
-  const { content, warnings, save } = await openSource(config, signal);
+  const { content, warnings, damaged, save } = await openSource(config, signal);
+  if (latest?.lineage === identity.lineage && !force) await rejectNewDamage(restic, latest.id, damaged);
   // Each kind measures its content in its own way, but an empty source is empty in all of them.
   if (latest && !force && (latest.kind === source.kind || content === 'none'))
     checkContent(identity, latest, content);
@@ -74,12 +75,12 @@ async function openSource(config: BackupConfig, signal: AbortSignal) {
   if (database) {
     await database.connect(CONNECT_WAIT_MS);
     const save = (target: Target) => saveDump(target, dumpName(config), database.dump());
-    return { ...(await database.survey()), save };
+    return { ...(await database.survey()), damaged: [], save };
   }
   const files =
     config.source.kind === 'sqlite'
       ? await surveySqlite(options)
-      : { ...(await surveyVolumes()), warnings: await sqliteWarnings(FILES_DIRECTORY, signal) };
+      : { ...(await surveyVolumes()), damaged: [], warnings: await sqliteWarnings(FILES_DIRECTORY, signal) };
   return { ...files, save: (target: Target) => saveFiles(target, files) };
 }
 

@@ -16,6 +16,7 @@ export const BACKUP_ERRORS = {
   LOAD_FAILED: 'the snapshot could not be loaded',
   FOREIGN_HISTORY: 'the latest snapshot is from another server, or of data that this server no longer has',
   BECAME_EMPTY: 'the service has become empty since its latest snapshot',
+  BECAME_DAMAGED: 'an SQLite database has become damaged since its latest snapshot',
   RETENTION_FAILED: 'the snapshot was saved, but old ones could not be removed',
   INTERRUPTED: 'it was stopped',
   FAILED: 'an unexpected error occurred',

@@ -51,7 +51,9 @@ async function execute(restic: Restic, config: BackupConfig): Promise<Result<Sub
   if (subcommand === 'fetch' && first && second) {
     await mkdir(second, { recursive: true });
     return {
-      summary: await watchingSpace(second, stopping, () => fetchSnapshot(restic, config, first, second)),
+      summary: await watchingSpace(second, stopping, () =>
+        fetchSnapshot(restic, config, first, second, signal),
+      ),
     };
   }
   // The dump is in a volume, and therefore on the same disk as the scratch database.

@@ -9,7 +9,7 @@ import { findSnapshot, listSnapshots } from './repository/snapshots.ts';
 import { counted } from './sources/database.ts';
 import { FILES_NAME, filesIn } from './sources/files.ts';
 import { databaseOf, dumpName } from './sources/kinds.ts';
-import { COPIES_NAME, sqliteWarnings } from './sources/sqlite.ts';
+import { COPIES_NAME, damageWarnings, sqliteWarnings } from './sources/sqlite.ts';
 import { shortage } from './space.ts';
 
 /** The server runs its init scripts first. */
@@ -30,6 +30,7 @@ export async function fetchSnapshot(
   config: BackupConfig,
   id: string,
   directory: string,
+  signal: AbortSignal,
 ): Promise<string> {
   const { app, service, source } = config;
   const { kind, bytes } = findSnapshot(await listSnapshots(restic, app), service, id);
@@ -52,8 +53,9 @@ export async function fetchSnapshot(
   const databases = await countFiles(directory);
   await restore(FILES_NAME);
   const files = counted(await countFiles(directory), 'file');
-  if (kind === 'sqlite') return `${files}, including ${counted(databases, 'SQLite database')}`;
-  return [files, ...(await sqliteWarnings(directory))].join('; ');
+  if (kind !== 'sqlite') return [files, ...(await sqliteWarnings(directory, signal))].join('; ');
+  const contents = `${files}, including ${counted(databases, 'SQLite database')}`;
+  return [contents, ...(await damageWarnings(directory, signal))].join('; ');
 }
 
 /** The least that a snapshot's files occupy. Their sizes also count holes, which a restore does not write. */

@@ -6,6 +6,7 @@ import { pathToFileURL } from 'node:url';
 import { FILES_DIRECTORY } from '../config.ts';
 import { BackupError } from '../errors.ts';
 import { lines, type ProgramOptions, run } from '../program.ts';
+import type { Restic } from '../repository/restic.ts';
 import type { Files } from '../repository/save.ts';
 import { contentOf, type Survey, type Table } from './database.ts';
 import { filesIn, ignoreMissing, surveyVolumes } from './files.ts';
@@ -16,6 +17,7 @@ const COPIES = join(dirname(FILES_DIRECTORY), COPIES_NAME);
 const WORK = `${COPIES}.partial`;
 const HEADER = Buffer.from('SQLite format 3\0');
 const SUFFIXES = ['', '-wal', '-shm', '-journal'];
+const DAMAGED = /malformed|not a database|unsupported file format/;
 const SQLITE = ['sqlite3', '-batch', '-bail', '-init', '/dev/null'];
 
 /**
@@ -25,10 +27,10 @@ const SQLITE = ['sqlite3', '-batch', '-bail', '-init', '/dev/null'];
 const COPY = `.timeout 60000\nBEGIN;\nSELECT count(*) FROM sqlite_master;\n.backup ${WORK}/copy\n`;
 
 /** Call `removeCopies` afterwards. */
-export async function surveySqlite(options: ProgramOptions): Promise<Survey & Files> {
+export async function surveySqlite(options: ProgramOptions): Promise<Survey & Files & { damaged: string[] }> {
   await removeCopies();
   await mkdir(COPIES, { mode: 0o700 });
-  const [excluded, warnings, tables]: [string[], string[], Table[]] = [[], [], []];
+  const [excluded, damaged, tables]: [string[], string[], Table[]] = [[], [], []];
   for await (const path of filesIn(FILES_DIRECTORY)) {
     options.signal.throwIfAborted();
     const stats = await databaseStats(path).catch(ignoreMissing);
@@ -36,6 +38,7 @@ export async function surveySqlite(options: ProgramOptions): Promise<Survey & Fi
     const name = path.slice(FILES_DIRECTORY.length);
     try {
       await copy(path, stats, COPIES + name, options);
+      await checkPages(COPIES + name, options);
       tables.push(...(await tablesOf(COPIES + name, options)));
       excluded.push(...SUFFIXES.map((suffix) => path + suffix));
     } catch (error) {
@@ -43,18 +46,77 @@ export async function surveySqlite(options: ProgramOptions): Promise<Survey & Fi
       const { message } = error as Error;
       if (/disk is full|ENOSPC/.test(message))
         throw new BackupError('NO_SPACE', `there is no room for a copy of ${name}`);
-      if (!/malformed|not a database|unsupported file format/.test(message))
+      if (!DAMAGED.test(message))
         throw new BackupError('DUMP_FAILED', `${name}: ${message.split('\n').at(-1)}`);
       // A damaged upload must not prevent all backups.
       await rm(COPIES + name, { force: true });
-      warnings.push(`${name} is a damaged SQLite database, and was saved as an ordinary file.`);
+      damaged.push(name);
     }
   }
-  if (excluded.length === 0) warnings.push("The service's volumes contain no SQLite database.");
+  const warnings = damaged.map(
+    (name) => `${name} is a damaged SQLite database, and was saved as an ordinary file.`,
+  );
+  if (excluded.length + damaged.length === 0)
+    warnings.push("The service's volumes contain no SQLite database.");
   const volumes = await surveyVolumes(new Set(excluded));
   const others = volumes.content === 'none' ? 'none' : 'some';
   const content = contentOf(tables) === 'data' ? 'data' : others;
-  return { ...volumes, names: [...volumes.names, COPIES_NAME], content, warnings };
+  return { ...volumes, names: [...volumes.names, COPIES_NAME], content, warnings, damaged };
+}
+
+/** Retention would otherwise replace the intact copies, one snapshot at a time. */
+export async function rejectNewDamage(
+  restic: Restic,
+  latestId: string,
+  damaged: readonly string[],
+): Promise<void> {
+  if (damaged.length === 0) return;
+  const { stdout } = await restic.run(['ls', '--no-lock', '--recursive', latestId, `/${COPIES_NAME}`]);
+  const intact = new Set(
+    stdout
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line).path),
+  );
+  const names = damaged.filter((name) => intact.has(`/${COPIES_NAME}${name}`));
+  if (names.length > 0) throw new BackupError('BECAME_DAMAGED', names.join(', '));
+}
+
+/** Names the damaged databases among restored files. It does not fail for them, because the other files are still needed. */
+export async function damageWarnings(directory: string, signal: AbortSignal): Promise<string[]> {
+  const warnings: string[] = [];
+  for await (const path of filesIn(directory)) {
+    try {
+      if (await databaseStats(path)) await checkPages(path, { signal, failure: 'LOAD_FAILED' });
+    } catch (error) {
+      const state = DAMAGED.test((error as Error).message)
+        ? 'is a damaged SQLite database'
+        : 'could not be checked';
+      warnings.push(`/${relative(directory, path)} ${state}`);
+    }
+    signal.throwIfAborted();
+  }
+  return warnings;
+}
+
+/** `.backup` copies pages without examining them. Unused pages and violated constraints lose no data, and do not count. */
+async function checkPages(database: string, options: ProgramOptions): Promise<void> {
+  const rows = await query(database, 'PRAGMA quick_check;', options).catch((error: Error) => {
+    if (DAMAGED.test(error.message)) throw error;
+    // This finds less, but needs none of the app's collations, functions or modules.
+    return query(
+      database,
+      "SELECT 'page ' || pageno FROM dbstat WHERE pagetype = 'corrupted' LIMIT 1;",
+      options,
+    );
+  });
+  const fault = rows.find((row) => /\bpage \d/i.test(row) && !row.includes('never used'));
+  if (fault) throw new BackupError(options.failure, `the database is malformed: ${fault}`);
+}
+
+/** For a database that nothing else has open. It creates no files. */
+function query(database: string, input: string, options: ProgramOptions): Promise<string[]> {
+  return lines([...SQLITE, `${pathToFileURL(database)}?immutable=1`], { ...options, input });
 }
 
 /** Warns of a database among files that are saved as `volumes`. It opens only likely names, because there may be millions. */
@@ -122,7 +184,7 @@ async function tablesOf(database: string, options: ProgramOptions): Promise<Tabl
   const input = `
     SELECT json_array(name, (SELECT ncell > 0 FROM dbstat WHERE dbstat.name = list.name LIMIT 1))
     FROM pragma_table_list AS list WHERE type = 'table' AND name NOT GLOB 'sqlite_*';`;
-  const rows = await lines([...SQLITE, `${pathToFileURL(database)}?immutable=1`], { ...options, input });
+  const rows = await query(database, input, options);
   return rows
     .map((row) => JSON.parse(row))
     .map(([name, found]) => ({ database, name, hasRows: found === 1 }));

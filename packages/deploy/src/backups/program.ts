@@ -71,6 +71,7 @@ function adviceFor(reason: BackupErrorCode, output: string, service = 'SERVICE')
       : `Check that ${service} is running, and that it accepts the login in its environment.`,
     FOREIGN_HISTORY: choice,
     BECAME_EMPTY: choice,
+    BECAME_DAMAGED: choice,
   };
   return [advice[reason] ?? []].flat();
 }
