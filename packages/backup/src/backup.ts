@@ -11,7 +11,8 @@ import { listSnapshots, tagsOf } from './repository/snapshots.ts';
 import type { Reason, Result } from './results.ts';
 import { filesIn, ignoreMissing, surveyVolumes } from './sources/files.ts';
 import { databaseOf, dumpName } from './sources/kinds.ts';
-import { rejectNewDamage, removeCopies, sqliteWarnings, surveySqlite } from './sources/sqlite.ts';
+import { rejectNewDamage, removeCopies, surveySqlite } from './sources/sqlite.ts';
+import { sqliteWarnings } from './sources/sqlite-files.ts';
 
 /** This covers a database that is restarting. */
 const CONNECT_WAIT_MS = 15_000;

@@ -9,7 +9,8 @@ import { findSnapshot, listSnapshots } from './repository/snapshots.ts';
 import { counted } from './sources/database.ts';
 import { FILES_NAME, filesIn } from './sources/files.ts';
 import { databaseOf, dumpName } from './sources/kinds.ts';
-import { COPIES_NAME, damageWarnings, sqliteWarnings } from './sources/sqlite.ts';
+import { COPIES_NAME } from './sources/sqlite.ts';
+import { damageWarnings, sqliteWarnings } from './sources/sqlite-files.ts';
 import { shortage } from './space.ts';
 
 /** The server runs its init scripts first. */

@@ -264,6 +264,7 @@ test('a service whose files are lost is not restarted, not even by a canceled re
     `docker stop ${name}-sql1 && docker run --rm -v "$PWD:/data" ${tools} find sql -mindepth 1 -delete`,
   );
   expect(await rollcall('restart sql')).toMatch(/DATA_MISSING.*restore\s+sql.*exit 1\n$/s);
+  expect(await rollcall('run sql -- true')).toContain('[DATA_MISSING]');
   await inside('control', 'touch fail');
   expect(await restore('sql web')).toMatch(/the old data is in place.*exit 1\n$/s);
   expect(await terminal.run(`docker inspect -f '{{.State.Status}}' ${name}-sql1`)).toBe('exited\n');

@@ -25,7 +25,8 @@ import {
 } from './options/common-options.ts';
 import { flag, list, single } from './options/options.ts';
 import { defineCommand } from './parser/command.ts';
-import { recoverIfLost, warnOfUntestedSettings } from './recover.ts';
+import { recoverIfLost } from './recover.ts';
+import { warnOfUntestedSettings } from './restore-settings.ts';
 
 const CONFLICTS = [
   ['undo', 'check'],

@@ -2,7 +2,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { sqliteWarnings } from './sqlite.ts';
+import { sqliteWarnings } from './sqlite-files.ts';
 
 const DATABASE = 'SQLite format 3\0';
 
