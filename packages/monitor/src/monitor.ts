@@ -23,7 +23,6 @@ const STARTUP = 2 * MINUTE;
 const REJECTED_RETRY = 5 * MINUTE;
 /** Once messages have been stuck for this many checks, a missing heartbeat is the only way to tell anyone. */
 const STUCK = 15 * MINUTE;
-const SAMPLE_INTERVAL_MS = 500;
 /** A little longer than one attempt to deliver a message. */
 const RESPONSE_TIMEOUT_MS = 12_000;
 
@@ -64,8 +63,8 @@ export class Monitor {
         if (!signal.aborted) this.#context.log.error({ err }, 'cannot check the app');
       });
       while (!signal.aborted && steadyNow() < this.#nextAt) {
-        await this.#containers.sample();
-        await pause(Math.max(1, Math.min(SAMPLE_INTERVAL_MS, this.#nextAt - steadyNow())));
+        const pauseMs = await this.#containers.sample();
+        await pause(Math.max(1, Math.min(pauseMs, this.#nextAt - steadyNow())));
       }
     }
     await this.#outbox.close();

@@ -10,6 +10,11 @@ const PROBE_TIMEOUT_MS = 3_000;
 const CHECKS_PER_PROBE = 6;
 /** An image may expose a range. */
 const PORTS_MAX = 8;
+const SAMPLE_INTERVAL_MS = 500;
+/** An idle Docker restarts a container between two samples, so one that has started recently gets this many times more. */
+const RECENT_SAMPLES = 10;
+/** A start is recent for this many checks, which is the longest time between the exits of a crash loop. */
+const RECENT_CHECKS = 90;
 /** These take longer than the minute for which Docker may delay a restart. */
 const SAMPLES_AFTER_EXIT = 300;
 /** A frozen MySQL counts the queued probes once it continues. This keeps those of a year below its limit of 100. */
@@ -42,6 +47,8 @@ interface Watched {
   hasExited: boolean;
   uptime: number;
   starts: number;
+  /** Its `uptime` at its last start. */
+  startedAt: number;
   /** The lookups that have failed in a row. */
   misses: number;
   /** The number of checks for which the last successful probe still counts. */
@@ -52,10 +59,15 @@ interface Watched {
   ports?: readonly number[] | undefined;
 }
 
+function hasStartedRecently({ address, uptime, startedAt }: Watched): boolean {
+  return address !== undefined && uptime - startedAt < RECENT_CHECKS;
+}
+
 export class ContainerWatch {
   readonly #network: Network;
   readonly #ownName: string;
   #watched: readonly Watched[] = [];
+  #samples = 0;
 
   /** @param ownName a name that resolves whenever Docker's DNS works */
   constructor(network: Network, ownName: string) {
@@ -63,10 +75,16 @@ export class ContainerWatch {
     this.#ownName = ownName;
   }
 
-  /** Call this often between checks, because Docker can restart a container within a second. */
-  async sample(): Promise<void> {
+  /** Looks for restarts between checks. @returns the milliseconds until the next sample */
+  async sample(): Promise<number> {
+    const recent = this.#watched.filter(hasStartedRecently);
     // Docker forwards unknown names to the host's resolver, so those of containers that stay down wait for a check.
-    await this.#lookUp(this.#watched.filter(({ misses }) => misses < SAMPLES_AFTER_EXIT));
+    const all = this.#watched.filter(({ misses }) => misses < SAMPLES_AFTER_EXIT);
+    this.#samples += 1;
+    await this.#lookUp(recent.length > 0 && this.#samples % RECENT_SAMPLES > 0 ? recent : all);
+    if (this.#watched.some(hasStartedRecently)) return SAMPLE_INTERVAL_MS / RECENT_SAMPLES;
+    // A fixed interval could miss every restart of a container that crashes at a multiple of it.
+    return SAMPLE_INTERVAL_MS * (0.5 + Math.random());
   }
 
   /** @param servers the IDs of the containers that have responded before */
@@ -81,6 +99,7 @@ export class ContainerWatch {
         hasExited: false,
         uptime: 0,
         starts: 0,
+        startedAt: 0,
         misses: 0,
         validFor: 0,
         ...known,
@@ -107,7 +126,8 @@ export class ContainerWatch {
     for (const [index, watched] of all.entries()) {
       if (watched.address && !addresses[index])
         Object.assign(watched, { hasExited: true, validFor: 0, ports: undefined, hung: undefined });
-      if (!watched.address && addresses[index]) watched.starts += 1;
+      if (!watched.address && addresses[index])
+        Object.assign(watched, { starts: watched.starts + 1, startedAt: watched.uptime });
       watched.misses = addresses[index] ? 0 : watched.misses + 1;
       watched.address = addresses[index];
     }
