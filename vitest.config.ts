@@ -2,8 +2,8 @@ import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { Summary } from './tools/workspace/src/summary.js';
+import { slowFirst } from './tools/workspace/src/test-durations.js';
 import { testProjects } from './tools/workspace/src/test-projects.js';
-import { slowFirst } from './tools/workspace/src/test-tiers.js';
 
 const path = (relative: string) => fileURLToPath(new URL(relative, import.meta.url));
 
@@ -52,7 +52,7 @@ export default defineConfig({
     // Cached results would change the order of files.
     cache: false,
     // The summary of `npm test` has no diffs, so messages must include the actual values.
-    chaiConfig: { truncateThreshold: 1000 },
+    chaiConfig: { truncateThreshold: 5000 },
     reporters: ['default'],
   },
 });

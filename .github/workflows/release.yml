@@ -24,8 +24,12 @@ jobs:
     needs: version
     uses: ./.github/workflows/ci.yml
 
+  nightly:
+    needs: version
+    uses: ./.github/workflows/nightly.yml
+
   images:
-    needs: test
+    needs: [test, nightly]
     strategy:
       matrix:
         # For amd64 and for arm64.

@@ -1,4 +1,4 @@
-/** A small app on a Swarm of two hosts. The swarm-*.long.ts files cover the other commands, and faults. */
+/** A small app on a Swarm of two hosts. The other swarm-* files cover the other commands, and faults. */
 import { isHarmed } from '@rollcall/churn';
 import { Stage } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';

@@ -3,7 +3,7 @@ import { stripVTControlCharacters } from 'node:util';
 // Lines of a message to keep, as CI shows only the end of the output.
 const FIRST_LINES = 4;
 const LAST_LINES = 10;
-const LINE_LENGTH = 300;
+const LINE_LENGTH = 1200;
 
 /**
  * An error as vitest's reporters get it. That of a failed command has its output.
@@ -22,11 +22,9 @@ export function failureText(where, errors) {
   const frames = lines.filter(isFrame);
   const frame = frames.find((line) => line.includes('.test.ts')) ?? frames[0];
   const words = shortened(lines.filter((line) => !isFrame(line) && line.trim() !== ''));
-  return [
-    `FAILED ${where}`,
-    ...words.map((line) => `  ${line.slice(0, LINE_LENGTH)}`),
-    ...(frame ? [frame] : []),
-  ].join('\n');
+  return [`FAILED ${where}`, ...words.map((line) => `  ${clipped(line)}`), ...(frame ? [frame] : [])].join(
+    '\n',
+  );
 }
 
 /**
@@ -50,4 +48,15 @@ function withCauses(error) {
 function shortened(lines) {
   if (lines.length <= FIRST_LINES + LAST_LINES + 1) return lines;
   return [...lines.slice(0, FIRST_LINES), '...', ...lines.slice(-LAST_LINES)];
+}
+
+/**
+ * An assertion quotes a command's whole output on one line, and the cause is usually at its end.
+ *
+ * @param {string} line
+ */
+function clipped(line) {
+  return line.length <= LINE_LENGTH
+    ? line
+    : `${line.slice(0, LINE_LENGTH / 4)}…${line.slice(1 - (3 * LINE_LENGTH) / 4)}`;
 }

@@ -10,7 +10,7 @@ import { run } from './child.js';
 import { canInstallEngineOn, engineProblem } from './engine-check.js';
 import { isInstalled, isNodeNewEnough } from './preconditions.js';
 import { readSummary } from './summary.js';
-import { planTestRuns } from './test-tiers.js';
+import { planTestRuns } from './test-plan.js';
 
 const workspace = fileURLToPath(new URL('../../..', import.meta.url));
 /** Written by the reporter `Summary`, printed at the end of `npm test`. */
@@ -46,7 +46,7 @@ async function start() {
 
 async function test() {
   await rm(summary, { force: true });
-  if (!testPlan) throw new Stopped('Choose a tier with --tier=core, --tier=extended or --tier=all.', 2);
+  if ('problem' in testPlan) throw new Stopped(testPlan.problem, 2);
   await install();
   // The image builds mostly wait, so the work that needs no image runs alongside them.
   const steps = /** @type {const} */ ([compileAndTestUnits(testPlan.duringBuild), build()]);
@@ -135,7 +135,7 @@ async function step(what, command, args) {
 
 const [name = '', ...options] = process.argv.slice(2);
 const testPlan = planTestRuns(options);
-const testRuns = testPlan?.duringBuild ? 2 : 1;
+const testRuns = 'duringBuild' in testPlan ? 2 : 1;
 const tools = Object.fromEntries(['churn', 'lab', 'bench', 'upgrade'].map((name) => [name, tool(name)]));
 const commands = { start, test, ...tools };
 try {

@@ -1,6 +1,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { dependenciesIn, lineage } from './lineage.js';
+import { EXCLUSIVE, WORKERS } from './test-tiers.js';
 
 /**
  * The groups run one after the other, each with as many files at once as suit two cores. More would not be faster:
@@ -9,16 +10,13 @@ import { dependenciesIn, lineage } from './lineage.js';
 const GROUPS = {
   /** These only compute. */
   unit: { maxWorkers: 2, sequence: { groupOrder: 0 } },
-  /** These often wait for gossip, health checks and downloads. */
-  engine: { maxWorkers: 3, sequence: { groupOrder: 1 } },
-  /** Each of these needs the machine to itself. */
-  long: { maxWorkers: 1, sequence: { groupOrder: 2 } },
+  engine: { maxWorkers: WORKERS, sequence: { groupOrder: 1 }, exclude: ['**/node_modules/**', ...EXCLUSIVE] },
+  exclusive: { maxWorkers: 1, sequence: { groupOrder: 2 } },
 };
 
 /**
  * The projects of vitest: `unit` needs no build, `engine` needs the images, and each image has its own. An
  * image also runs the contract tests of its ancestors, which get the image under test and the files with its promises.
- * `long` takes too long for CI, and runs only on request.
  *
  * @param {string} workspace
  * @returns {import('vitest/config').TestProjectInlineConfiguration[]}
@@ -33,9 +31,7 @@ export function testProjects(workspace) {
       setupFiles: join(workspace, 'tools/workspace/src/fresh-modules.js'),
     }),
     project('engine', 'engine', { include: ['{packages,tools}/*/tests/**/*.test.ts'] }),
-    ...(process.argv.includes('--project=long')
-      ? [project('long', 'long', { include: ['{images,tools}/*/tests/*.long.ts'] })]
-      : []),
+    project('exclusive', 'exclusive', { include: EXCLUSIVE }),
     ...images.map((name) => {
       const family = lineage(`images/${name}`, dependenciesIn(workspace));
       const include = [

@@ -1,86 +1,46 @@
-/**
- * The engine tests that `npm test` runs after the unit tests: one real run of each capability. Every other engine test
- * is in the extended tier, which covers faults, variants and packaging.
- */
+/** Which engine tests run when. A file that is in neither `CORE` nor `SAFETY` runs nightly. */
+
+/** Whole journeys, which `npm test` runs after the unit tests. */
 export const CORE = testFiles({
-  'images/base': ['contract/files', 'contract/labels', 'contract/services', 'log-shipping', 'membership'],
-  'images/haproxy': ['acme', 'forward-auth', 'observing', 'services', 'settings', 'traffic'],
+  'images/base': ['membership'],
+  'images/haproxy': ['acme', 'traffic'],
   'images/static': ['pages'],
-  'images/webapp': ['demo'],
-  'packages/cli': [
-    'add',
-    'cli',
-    'data',
-    'https',
-    'one-off',
-    'render',
-    'rollback',
-    'service-names',
-    'upgrade',
-    'wrap',
-  ],
+  'packages/cli': ['https', 'wrap'],
+  'tools/distribution': ['getting-started', 'restore', 'ssh'],
+  'tools/e2e': ['drain'],
+});
+
+/** CI adds the tests of data loss and of guards. */
+export const SAFETY = testFiles({
+  'images/backup': ['difficult-dumps', 'program', 'verification'],
+  'images/base': ['gossip-key'],
+  'images/haproxy': ['forward-auth', 'guard-combinations', 'guards'],
+  'packages/cli': ['data'],
   'tools/distribution': [
-    'app-file',
-    'compose-deploy',
-    'getting-started',
-    'notifications',
-    'restore',
-    'ssh',
-    'swarm-deploy',
+    'differential-process',
+    'outcome',
+    'protection',
+    'prune-records',
+    'recovery',
+    'restore-tests',
+    'unmounted-data',
   ],
-  'tools/e2e': ['drain', 'membership-changes'],
   'tools/simulator': ['engine-contract'],
 });
 
-/** These take minutes. They start first, so that no worker is left to finish one alone. */
-export const SLOW = testFiles({
-  'tools/distribution': [
-    'app-file',
-    'swarm-deploy',
-    'getting-started',
-    'compose-deploy',
-    'differential',
-    'protection',
-  ],
-  'packages/cli': ['cli', 'rollback', 'upgrade', 'port-holders', 'long-jobs'],
-  'tools/churn': ['churn'],
+/** These run one at a time, because they measure time, saturate the machine, or replace the engine's images. */
+export const EXCLUSIVE = testFiles({
+  'images/haproxy': ['blocked-app-timing', 'overload'],
+  'tools/bench': ['quick'],
+  'tools/distribution': ['crowded-server', 'reproducible', 'several-apps', 'swarm-faults', 'unequal-apps'],
+  'tools/lab': ['lab'],
 });
 
-/** Tiers are arguments, because a variable would also reach the tests that run vitest themselves. */
-const TIERS = new Map([
-  ['core', CORE],
-  ['extended', CORE.map((file) => `--exclude=${file}`)],
-  ['all', []],
-]);
+/** How many other engine tests run at once. They often wait for gossip, health checks and downloads. */
+export const WORKERS = 3;
 
-/**
- * Turns the arguments of `npm test` into those of its vitest runs. A path, a project or a test name selects from all
- * tiers.
- *
- * @param {readonly string[]} args
- * @returns {{ duringBuild?: string[], afterBuild: string[] } | undefined} undefined if the tier does not exist
- */
-export function planTestRuns(args) {
-  const tier = args.findLast((arg) => arg.startsWith('--tier'))?.slice('--tier='.length) ?? 'core';
-  const files = TIERS.get(tier);
-  if (!files) return undefined;
-  const options = args.filter((arg) => !arg.startsWith('--tier'));
-  if (options.some((arg) => /^([^-]|--project|--testNamePattern|-t)/.test(arg)))
-    return { afterBuild: options };
-  return {
-    ...(tier !== 'extended' && { duringBuild: ['--project=unit', ...options] }),
-    afterBuild: [...files, '--project=!unit', ...options],
-  };
-}
-
-/**
- * @template {{ moduleId: string }} File
- * @param {readonly File[]} files
- */
-export function slowFirst(files) {
-  const slow = SLOW.flatMap((path) => files.filter(({ moduleId }) => moduleId.endsWith(path)));
-  return [...new Set([...slow, ...files])];
-}
+/** The minutes that the engine tests may take on two cores. The build and the unit tests come on top. */
+export const BUDGETS = { core: 8, ci: 22, shard: 25 };
 
 /** @param {Record<string, string[]>} namesByProject */
 function testFiles(namesByProject) {

@@ -1,4 +1,4 @@
-/** The commands for an app file on a Swarm of two hosts. swarm-faults.long.ts has three, with faults. */
+/** The commands for an app file on a Swarm of two hosts. swarm-faults.test.ts has three, with faults. */
 import { isHarmed } from '@rollcall/churn';
 import { request, Stage, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';

@@ -16,7 +16,8 @@ import { DEPLOY, NeighborApp, neighborImage } from './neighbor-app.ts';
 import { workspace } from './packed.ts';
 import { type Sites, Visitors } from './visitors.ts';
 
-const EARLIER = process.env['UPGRADE_FROM'];
+/** The last release without a gateway. */
+const EARLIER = 'e4f282e';
 const IMAGES = ['rollcall/haproxy', 'rollcall/runtime'];
 const hostOf = (app: string) => `${app === 'preview' ? 'pr-42.shop' : app}.rollcall.test`;
 const sites = (...apps: string[]): Sites =>
@@ -29,7 +30,7 @@ const ALL = ['shop', 'blog', 'wiki', 'preview'];
 
 // The tests build on each other: each starts from the state that the previous one left.
 let stage: Stage;
-let earlier: Release | undefined;
+let earlier: Release;
 let network: string;
 let server: RemoteServer;
 let shop: NeighborApp;
@@ -39,7 +40,7 @@ const visitors = new Visitors((port) => server.port(port));
 
 beforeAll(async () => {
   const engine = await connectEngine({ workspace });
-  earlier = EARLIER ? await earlierReleaseAlongside(workspace, EARLIER, engine, console.log) : undefined;
+  earlier = await earlierReleaseAlongside(workspace, EARLIER, engine, console.log);
   stage = await Stage.open('several-apps');
   network = await stage.network();
   const [image, ca, started] = await Promise.all([
@@ -74,18 +75,15 @@ beforeAll(async () => {
 afterAll(() => stage?.close());
 
 test('the first app runs without a gateway', async () => {
-  await shop.succeed(DEPLOY, earlier && `node ${earlier.program}`);
+  await shop.succeed(DEPLOY, `node ${earlier.program}`);
   await visitors.untilServed(redirects('shop'));
   expect(await server.shell('docker ps --all; docker volume ls')).not.toMatch(/rollcall\.(gateway|link)/);
 });
 
-test.runIf(EARLIER)(
-  'an app of the earlier release must be upgraded first, which loses no request',
-  async () => {
-    expect(await blog.run(DEPLOY)).toContain('the balancers of the app "shop" are too old to share port 80');
-    await visitors.during(sites('shop'), () => shop.succeed('upgrade --watch 0 --ready-limit 300'));
-  },
-);
+test('an app of the earlier release must be upgraded first, which loses no request', async () => {
+  expect(await blog.run(DEPLOY)).toContain('the balancers of the app "shop" are too old to share port 80');
+  await visitors.during(sites('shop'), () => shop.succeed('upgrade --watch 0 --ready-limit 300'));
+});
 
 test('two apps arrive at once, and then a preview', async () => {
   const [, output] = await visitors.during({ ...sites('shop'), ...redirects('shop') }, () =>

@@ -101,7 +101,7 @@ describe.each(['classic', 'containerd'])('with the %s image store', (store) => {
   });
 
   // https://github.com/basecamp/kamal/issues/1922
-  it.runIf(store === 'classic')('keeps them when another app with the same image cleans up', async () => {
+  it('keeps them when another app with the same image cleans up', async () => {
     const pins = () => docker('ps', '--all', '--quiet', '--filter', 'label=rollcall.pin');
     const before = await pins();
     await deploy('staging', 'one');
@@ -130,7 +130,7 @@ describe.each(['classic', 'containerd'])('with the %s image store', (store) => {
   });
 
   // https://github.com/caprover/caprover/issues/180
-  it.runIf(store === 'classic')('lets a Swarm restart a task after a prune, and roll back', async () => {
+  it('lets a Swarm restart a task after a prune, and roll back', async () => {
     const task = () => docker('ps', '--quiet', '--filter', 'label=rollcall.service=web');
     const untilServed = (version: string) => until(version, served, { accept: (text) => text === version });
     await provideImages();
