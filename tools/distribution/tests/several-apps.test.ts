@@ -54,7 +54,7 @@ beforeAll(async () => {
     }),
   ]);
   server = started;
-  const tag = earlier?.tag ?? 'latest';
+  const { tag } = earlier;
   await server.load(
     await stage.docker.getImages({ names: [image, ...IMAGES.map((each) => `${each}:${tag}`)] }),
   );
