@@ -1,4 +1,14 @@
-/** One backup of one service: the guards, the snapshot, and then retention. */
+/** One backup of one service: the guards, the snapshot, its verification, retention, and the restore test. */
+import { writeFile } from 'node:fs/promises';
+import { SCHEDULE_DIRECTORY } from '@rollcall/backend';
+import { REQUESTED_FILE } from '@rollcall/schedule';
+import { BackupError, hasCode } from './errors.ts';
+import { isAwaited } from './lock.ts';
+import { readRecord, updateRecord } from './record.ts';
+import { findDamage, withdrawUnlessWhole } from './repository/integrity.ts';
+import { filesTag, type StoredSnapshot } from './repository/snapshots.ts';
+import { recordingFailure, removeScratch, testIfDue } from './restore-test/run.ts';
+import { otherVolumes } from './sources/other-volumes.ts';
 import { rm, stat } from 'node:fs/promises';
 import { type BackupConfig, FILES_DIRECTORY, STATE_DIRECTORY } from './config.ts';
 import { checkContent, checkOrigin, ownIdentity } from './lineage.ts';
@@ -20,7 +30,8 @@ const MAX_CACHE_BYTES = 256 * 2 ** 20;
 /** A scheduled backup outlasts a busy host, and the 30 minutes of an abandoned lock. For any other, someone is waiting. */
 const WAITS_MS = {
   scheduled: { response: 120_000, save: 35 * 60_000, retention: 30 * 60_000 },
-  other: { response: 40_000, save: 5 * 60_000, retention: 0 },
+  manual: { response: 40_000, save: 5 * 60_000, retention: 0 },
+  deploy: { response: 40_000, save: 60_000, retention: 0 },
 };
 
 interface Request {
@@ -36,9 +47,21 @@ export async function backUp(
   config: BackupConfig,
   request: Request,
 ): Promise<Result<'backup'>> {
-  return await withLock(STATE_DIRECTORY, request.signal, () =>
-    backUpAlone(restic, config, request).finally(freeSpace),
-  );
+  const { reason, signal } = request;
+  const givesWay = () => reason === 'scheduled' && isAwaited();
+  return await withLock(STATE_DIRECTORY, signal, async () => {
+    try {
+      // A killed run may have left it.
+      await removeScratch();
+      return await recordingFailure(config, backUpAlone(restic.with(signal, givesWay), config, request));
+    } catch (error) {
+      // The run is repeated after the command to which it has given way.
+      if (hasCode(error, 'LOCKED') && givesWay()) await writeFile(`${SCHEDULE_DIRECTORY}/${REQUESTED_FILE}`, '');
+      throw error;
+    } finally {
+      await freeSpace();
+    }
+  });
 }
 
 async function backUpAlone(
@@ -48,11 +71,12 @@ async function backUpAlone(
 ): Promise<Result<'backup'>> {
   const { app, service, source } = config;
   const identity = await ownIdentity();
-  const waits = WAITS_MS[reason === 'scheduled' ? reason : 'other'];
+  const waits = WAITS_MS[reason];
   const all = await listSnapshots(restic, app, { timeoutMs: waits.response });
   const earlier = all.filter((each) => each.service === service);
   const [latest] = earlier;
   if (latest && !force) checkOrigin(identity, latest);
+  const startedAt = performance.now();
   const { content, warnings, damaged, save } = await openSource(config, signal);
   if (latest?.lineage === identity.lineage && !force) await rejectNewDamage(restic, latest.id, damaged);
   // Each kind measures its content in its own way, but an empty source is empty in all of them.
@@ -60,14 +84,40 @@ async function backUpAlone(
     checkContent(identity, latest, content);
 
   const { lineage, origin } = identity;
-  const description = { service, kind: source.kind, reason, lineage, origin, content };
-  const args = [`--host=${app}`, `--tag=${tagsOf(description).join()}`];
-  // restic would choose the parent by its paths, which all services share.
-  args.push(latest?.origin === origin ? `--parent=${latest.id}` : '--force');
-  const saved = await save({ restic, app, args, lockWaitMs: waits.save });
-  const snapshot = { ...description, ...saved, isEmpty: content === 'none' };
+  const targetFor = (tags: readonly string[], parent: string | undefined): Target => {
+    // restic would choose the parent by its paths, which all services share.
+    const from = parent && latest?.origin === origin ? `--parent=${parent}` : '--force';
+    return { restic, app, args: [`--host=${app}`, `--tag=${tags.join()}`, from], lockWaitMs: waits.save };
+  };
+  // Their failure must not prevent the dump.
+  const [others] = await Promise.allSettled([saveOtherVolumes(config, targetFor([filesTag({ service, lineage })], latest?.files))]);
+  if (others.status === 'rejected' && !hasCode(others.reason, 'INCOMPLETE')) throw others.reason;
+  const files = others.status === 'fulfilled' ? others.value : undefined;
+  const description = { service, kind: source.kind, reason, lineage, origin, content, ...(files && { files }) };
+  const target = targetFor(tagsOf(description), latest?.id);
+  const snapshot: StoredSnapshot = { ...description, ...(await save(target)), isEmpty: content === 'none' };
+  await updateRecord({ saveSeconds: (performance.now() - startedAt - restic.lockedMs) / 1000 });
+
+  const damage = await findDamage(target);
+  // A check does not read packs, so only the record knows of one that a restore test has found corrupt.
+  if (damage || (await readRecord()).failure?.code === 'DAMAGED')
+    await withdrawUnlessWhole(target, [snapshot.id, ...(files ? [files] : [])]);
+  if (others.status === 'rejected') throw others.reason;
+  // A deploy has what it needs, and the next scheduled backup raises the alert.
+  if (damage && reason === 'deploy')
+    return { snapshot, warnings: [...warnings, 'This snapshot is whole, but the repository is damaged.'], hasFailedTest: true };
+  if (damage) throw new BackupError('DAMAGED', `the new snapshot ${snapshot.id.slice(0, 8)} is whole\n${damage.detail}`);
+
   const more = await applyRetention(restic, config, snapshot, earlier, waits.retention);
-  return { snapshot, warnings: [...warnings, ...more] };
+  await removeCopies();
+  const hasFailedTest = await testIfDue(target, config, snapshot, signal);
+  return { snapshot, warnings: [...warnings, ...more], hasFailedTest };
+}
+
+/** @returns the ID of their snapshot */
+async function saveOtherVolumes({ source }: BackupConfig, target: Target): Promise<string | undefined> {
+  const files = 'host' in source ? await otherVolumes() : undefined;
+  return files && (await saveFiles(target, files)).id;
 }
 
 async function openSource(config: BackupConfig, signal: AbortSignal) {

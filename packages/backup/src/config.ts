@@ -38,6 +38,9 @@ export function isDump(kind: string): boolean {
   return kind === 'postgres' || kind === 'mysql' || kind === 'custom';
 }
 
+/** The days between two restore tests. */
+export const TEST_INTERVALS = { daily: 1, weekly: 7, monthly: 30, never: Number.POSITIVE_INFINITY };
+
 export const configSchema = v.object({
   app: name,
   service: name,
@@ -45,6 +48,8 @@ export const configSchema = v.object({
   /** Without a count above zero, every snapshot is kept. */
   keep: v.object({ last: count, hourly: count, daily: count, weekly: count, monthly: count, yearly: count }),
   source: sourceSchema,
+  /** Default: weekly. */
+  restoreTest: v.exactOptional(v.picklist(['daily', 'weekly', 'monthly', 'never'])),
 });
 
 export type BackupConfig = v.InferOutput<typeof configSchema>;

@@ -18,11 +18,17 @@ export const BACKUP_ERRORS = {
   BECAME_EMPTY: 'the service has become empty since its latest snapshot',
   BECAME_DAMAGED: 'an SQLite database has become damaged since its latest snapshot',
   RETENTION_FAILED: 'the snapshot was saved, but old ones could not be removed',
+  DAMAGED: 'the repository has missing or damaged data',
+  TEST_FAILED: 'the snapshot was saved, but its restore test failed',
+  TEST_LOW_SPACE: 'the snapshot was saved, but the disk has no room for its restore test',
   INTERRUPTED: 'it was stopped',
   FAILED: 'an unexpected error occurred',
 } as const;
 
 export type BackupErrorCode = keyof typeof BACKUP_ERRORS;
+
+/** These last until a restore test passes. */
+export const RECORDED_ERRORS: readonly BackupErrorCode[] = ['DAMAGED', 'TEST_FAILED', 'TEST_LOW_SPACE'];
 
 export class BackupError extends Error {
   readonly code: BackupErrorCode;

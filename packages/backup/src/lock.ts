@@ -1,7 +1,20 @@
+import { statSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import { STATE_DIRECTORY } from './config.ts';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SCHEDULE_DIRECTORY } from '@rollcall/backend';
 import { tryWithLock } from '@rollcall/schedule';
+
+/** Whoever waits for a lock keeps touching this file. */
+const WAITING_FILE = `${STATE_DIRECTORY}/waiting`;
+const WAITING_FRESH_MS = 3_000;
+
+/** Whether a command is waiting for this run. A scheduled run then postpones whatever can wait. */
+export function isAwaited(): boolean {
+  const { mtimeMs = 0 } = statSync(WAITING_FILE, { throwIfNoEntry: false }) ?? {};
+  return Math.abs(Date.now() - mtimeMs) < WAITING_FRESH_MS;
+}
 
 /** Waits for the lock of a directory, which other containers may share. */
 export async function withLock<T>(directory: string, signal: AbortSignal, use: () => Promise<T>): Promise<T> {
@@ -9,7 +22,11 @@ export async function withLock<T>(directory: string, signal: AbortSignal, use: (
   const keepResult = async () => {
     result = await use();
   };
-  while (!(await tryWithLock(directory, keepResult))) await sleep(Math.random() * 300, undefined, { signal });
+  while (!(await tryWithLock(directory, keepResult))) {
+    // On a full disk, the wait only takes longer.
+    await writeFile(WAITING_FILE, '').catch(() => undefined);
+    await sleep(Math.random() * 300, undefined, { signal });
+  }
   return result;
 }
 

@@ -1,4 +1,8 @@
 /** The program of a backup node. README.md describes its subcommands. */
+import { tryWithLock } from '@rollcall/schedule';
+import { STATE_DIRECTORY } from './config.ts';
+import { RECORDED_ERRORS } from './errors.ts';
+import { withLock } from './lock.ts';
 import { createReadStream } from 'node:fs';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { text } from 'node:stream/consumers';
@@ -20,14 +24,17 @@ import { watchingSpace } from './space.ts';
 import { swapCommand } from './swap/command.ts';
 
 const USAGE =
-  'expected verify, list, backup, hold, adopt [SNAPSHOT [LATEST]], fetch SNAPSHOT DIRECTORY or load DIRECTORY';
+  'expected verify, list, backup, hold, unlock, restic ARGUMENTS, adopt [SNAPSHOT [LATEST]], fetch SNAPSHOT DIRECTORY or load DIRECTORY';
 
+const words = process.argv.slice(2);
 const { values, positionals } = parseArgs({
+  args: words[0] === 'restic' ? ['--', ...words] : words,
   allowPositionals: true,
   options: {
     config: { type: 'string', default: CONFIG_FILE },
     json: { type: 'boolean', default: false },
     reason: { type: 'string', default: 'scheduled' },
+    partial: { type: 'boolean', default: false },
     force: { type: 'boolean', default: false },
   },
 });
@@ -57,12 +64,18 @@ async function execute(restic: Restic, config: BackupConfig): Promise<Result<Sub
     };
   }
   // The dump is in a volume, and therefore on the same disk as the scratch database.
-  if (subcommand === 'load' && first)
-    return { summary: await watchingSpace(first, stopping, () => loadDump(config, first, signal)) };
+  if (subcommand === 'load' && first) {
+    const { summary, omitted } = await watchingSpace(first, stopping, () => loadDump(config, first, signal, values.partial));
+    return { summary, omitted: omitted.map((each) => redact(each)) };
+  }
+  if (subcommand === 'unlock') {
+    const isIdle = await tryWithLock(STATE_DIRECTORY, () => restic.untilShared(0));
+    return { summary: isIdle ? 'The repository has no exclusive lock.' : `A backup of ${service} is running.` };
+  }
   if (subcommand === 'backup') {
     const reason = v.parse(v.picklist(REASONS), values.reason);
-    const { snapshot, warnings } = await backUp(restic, config, { reason, force: values.force, signal });
-    return { snapshot, warnings: warnings.map((each) => redact(each)) };
+    const { warnings, ...result } = await backUp(restic, config, { reason, force: values.force, signal });
+    return { ...result, warnings: warnings.map((each) => redact(each)) };
   }
   if (subcommand !== 'adopt') throw new BackupError('BAD_CONFIG', USAGE);
   const { snapshots } = await list(restic, app);
@@ -94,17 +107,20 @@ async function main(): Promise<void> {
   let config: BackupConfig | undefined;
   try {
     config = await readConfig();
-    const result = await execute(
-      new Restic(await prepareAccess(config.repository, directory), signal),
-      config,
-    );
+    const restic = new Restic(await prepareAccess(config.repository, directory), signal);
+    if (subcommand === 'restic') {
+      process.exitCode = await withLock(STATE_DIRECTORY, signal, () => restic.runAttached(words.slice(1)));
+      return;
+    }
+    const result = await execute(restic, config);
     console.log(values.json ? JSON.stringify({ result }) : describe(result));
   } catch (error) {
     const { code, detail } = asBackupError(error);
     const { message } = new BackupError(code, detail && redact(detail, config?.repository));
     if (values.json) console.log(JSON.stringify({ error: { code, message } }));
     else console.error(message);
-    if (subcommand === 'backup' && !values.json) await writeFile(FAILURE_FILE, BACKUP_ERRORS[code]);
+    const remedy = RECORDED_ERRORS.includes(code) ? '. For the repair steps, run: rollcall backups' : '';
+    if (subcommand === 'backup' && !values.json) await writeFile(FAILURE_FILE, BACKUP_ERRORS[code] + remedy);
     process.exitCode = 1;
   } finally {
     // A dump is still running if restic failed first.

@@ -1,4 +1,5 @@
 /** Runs other programs. Each inherits only what it is given, and stops when the signal aborts. */
+import { createInterface } from 'node:readline';
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
@@ -8,6 +9,8 @@ import { BackupError, type BackupErrorCode } from './errors.ts';
 
 /** A database's image may lack a suitable shell, and any other utility. */
 export const BUSYBOX = '/opt/rollcall/bin/busybox';
+/** See images/runtime/build/confine.c. */
+export const CONFINE = '/opt/rollcall/bin/confine';
 const KEPT_STDERR = 2_000;
 
 export type Chunks = AsyncIterable<Buffer | string>;
@@ -20,16 +23,20 @@ export interface ProgramOptions {
   readonly input?: Chunks | string;
   readonly uid?: number;
   readonly gid?: number;
+  /** The program and its children have no network, and a low priority. */
+  readonly isOffline?: boolean;
+  readonly onStderr?: (line: string) => void;
 }
 
 /** Yields a program's stdout at the pace of the reader, and throws afterwards unless it exited with 0. */
 export async function* stream(
   [program = '', ...args]: readonly string[],
-  { signal, failure, input = '', ...options }: ProgramOptions,
+  { signal, failure, input = '', isOffline, onStderr, ...options }: ProgramOptions,
 ): AsyncGenerator<Buffer> {
   signal.throwIfAborted();
   // It gets a process group, because pg_dumpall and shells have children that would keep a transaction open.
-  const child = spawn(program, args, { ...options, detached: true });
+  const child = spawn(isOffline ? CONFINE : program, isOffline ? ['offline', program, ...args] : args, { ...options, detached: true });
+  if (onStderr) createInterface(child.stderr).on('line', onStderr);
   let isClosed = false;
   const stop = () => {
     try {

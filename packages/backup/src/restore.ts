@@ -1,5 +1,7 @@
 /** The two halves of reading a snapshot back. They run apart, because the scratch database has no network. */
-import { open } from 'node:fs/promises';
+import { createReadStream } from 'node:fs';
+import { access } from 'node:fs/promises';
+import type { Loaded } from './sources/database.ts';
 import { join } from 'node:path';
 import * as v from 'valibot';
 import { type BackupConfig, isDump } from './config.ts';
@@ -15,15 +17,11 @@ import { shortage } from './space.ts';
 
 /** The server runs its init scripts first. */
 const CONNECT_WAIT_MS = 15 * 60_000;
-/** Without a lock, read-only credentials suffice. A container may not set attributes such as SELinux labels. */
-const RESTORE = [
-  'restore',
-  '--no-lock',
-  '--verify',
-  '--sparse',
-  '--include-xattr=user.*',
-  '--include-xattr=system.posix_acl_*',
-];
+/** The arguments for restic. A container may not set attributes such as SELinux labels. */
+export function download(tree: string, directory: string): string[] {
+  const attributes = ['--include-xattr=user.*', '--include-xattr=system.posix_acl_*'];
+  return ['restore', '--verify', '--sparse', ...attributes, `--target=${directory}`, tree];
+}
 
 /** Downloads and verifies a snapshot: a dump as one file, and other files at their paths in the service. */
 export async function fetchSnapshot(
@@ -34,7 +32,7 @@ export async function fetchSnapshot(
   signal: AbortSignal,
 ): Promise<string> {
   const { app, service, source } = config;
-  const { kind, bytes } = findSnapshot(await listSnapshots(restic, app), service, id);
+  const { kind, bytes, files: others } = findSnapshot(await listSnapshots(restic, app), service, id);
   if (kind !== source.kind && (isDump(kind) || isDump(source.kind)))
     throw new BackupError(
       'LOAD_FAILED',
@@ -44,9 +42,11 @@ export async function fetchSnapshot(
   const error =
     shortage(directory, bytes) && shortage(directory, isDump(kind) ? bytes : await distinctBytes(restic, id));
   if (error) throw error;
-  const restore = (name: string) => restic.run([...RESTORE, `--target=${directory}`, `${id}:/${name}`]);
+  // Without a lock, read-only credentials suffice.
+  const restore = (name: string, from = id) => restic.run([...download(`${from}:/${name}`, directory), '--no-lock']);
   if (isDump(kind)) {
     await restore('');
+    if (others) await restore(FILES_NAME, others);
     return dumpName(config);
   }
   // The copies come first, because only the other tree has the owners and modes of the directories.
@@ -79,11 +79,13 @@ export async function loadDump(
   config: BackupConfig,
   directory: string,
   signal: AbortSignal,
-): Promise<string> {
+  isPartial: boolean,
+): Promise<Loaded> {
   const source = { ...config.source, host: '127.0.0.1' };
   const database = databaseOf(source, { signal, failure: 'LOAD_FAILED' });
   if (!database) throw new BackupError('BAD_CONFIG', `${config.service} has no dump to load`);
-  const file = await open(join(directory, dumpName(config)));
+  const file = join(directory, dumpName(config));
+  await access(file);
   await database.connect(CONNECT_WAIT_MS);
-  return await database.load(file.createReadStream());
+  return await database.load(() => createReadStream(file), isPartial);
 }

@@ -1,4 +1,5 @@
 /** What the program prints with `--json`: one line, with a result or an error. */
+import { STATE_DIRECTORY } from './config.ts';
 import * as v from 'valibot';
 import { BACKUP_ERRORS, type BackupErrorCode } from './errors.ts';
 
@@ -30,16 +31,45 @@ const summary = v.object({ summary: v.string() });
 const results = {
   verify: v.object({ isCreated: v.boolean(), snapshots }),
   list: v.object({ exists: v.boolean(), snapshots }),
-  backup: v.object({ snapshot, warnings: v.array(v.string()) }),
+  backup: v.object({
+    snapshot,
+    warnings: v.array(v.string()),
+    /** An earlier restore test has failed, and this backup has not repeated it. */
+    hasFailedTest: v.optional(v.boolean()),
+  }),
+  unlock: summary,
   adopt: summary,
   fetch: summary,
-  load: summary,
+  /** `omitted` describes whatever is not as it was in the snapshot. */
+  load: v.object({ ...summary.entries, omitted: v.optional(v.array(v.string())) }),
 };
 
 const failure = v.object({
   code: v.fallback(v.picklist(Object.keys(BACKUP_ERRORS) as BackupErrorCode[]), 'FAILED'),
   message: v.string(),
 });
+
+/** Precedes the host name of a lock's holder, on stderr. */
+export const LOCK_NOTICE = 'Waiting for the repository, which is locked by ';
+
+/** What a service's backups remember on its server. */
+export const RECORD_FILE = `${STATE_DIRECTORY}/record.json`;
+
+const record = v.object({
+  /** How long the last snapshot took to save. */
+  saveSeconds: v.optional(v.number()),
+  /** The last restore test that passed. `at` is in ms since the epoch, and `count` includes all before it. */
+  passed: v.optional(v.object({ at: v.number(), count: v.number(), summary: v.string() })),
+  /** Lasts until a restore test passes. */
+  failure: v.optional(failure),
+});
+
+export type BackupRecord = v.InferOutput<typeof record>;
+
+/** A missing or damaged record is empty, which makes a restore test due. */
+export function parseRecord(text: string | undefined): BackupRecord {
+  return v.parse(v.fallback(v.pipe(v.string(), v.parseJson(), record), {}), text);
+}
 
 export type Reason = (typeof REASONS)[number];
 export type Snapshot = v.InferOutput<typeof snapshot>;

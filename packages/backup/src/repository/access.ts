@@ -1,4 +1,6 @@
 /** Gives restic its credentials in variables and private files, never in arguments. */
+import { chmod, rm } from 'node:fs/promises';
+import { basename } from 'node:path';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
@@ -10,6 +12,8 @@ export const CACHE_DIRECTORY = `${STATE_DIRECTORY}/cache`;
 export interface Access {
   readonly args: readonly string[];
   readonly env: NodeJS.ProcessEnv;
+  /** The repository is on a file system without modes, such as some CIFS and WebDAV mounts. */
+  readonly lacksChmod: boolean;
 }
 
 /** @param directory a private one, which the caller removes */
@@ -37,6 +41,7 @@ export async function prepareAccess(config: RepositoryConfig, directory: string)
   // The rest of the environment is the database's, which may have AWS variables for another purpose.
   const proxies = Object.entries(process.env).filter(([name]) => /^(https?|no)_proxy$/i.test(name));
   return {
+    lacksChmod: location.startsWith('/') && (await lacksChmod(basename(directory))),
     args: ['--option', `sftp.args=-F ${ssh}`, '--cleanup-cache'],
     env: {
       ...Object.fromEntries(proxies),
@@ -52,4 +57,16 @@ export async function prepareAccess(config: RepositoryConfig, directory: string)
       RESTIC_CACERT: await file('ca.pem', ...rootCertificates, ca),
     },
   };
+}
+
+/** restic 0.18.0 cannot save a file there. It reports any other problem with the directory itself. */
+async function lacksChmod(uniqueName: string): Promise<boolean> {
+  const path = join(REPOSITORY_DIRECTORY, `.${uniqueName}`);
+  try {
+    await writeFile(path, '');
+    await chmod(path, 0o600).finally(() => rm(path));
+    return false;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).syscall === 'chmod';
+  }
 }

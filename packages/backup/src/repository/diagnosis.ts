@@ -12,6 +12,7 @@ const EXIT_CODES: Record<number, BackupErrorCode> = {
 
 const PATTERNS: readonly (readonly [BackupErrorCode, RegExp])[] = [
   ['NO_SPACE', /no space left|quota exceeded|insufficient storage|minimum free drive/i],
+  ['DAMAGED', /repository contains errors|<data\/\w+>.* (does not exist|no such file)|not found in (repository|index)/],
   ['NO_REPOSITORY', /bucket does not exist/i],
   ['KEY_MISMATCH', /config or key \w+ is damaged/],
   ['UNTRUSTED', /x509: |host key verification failed/i],

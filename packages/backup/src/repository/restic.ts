@@ -1,3 +1,7 @@
+import { readFile } from 'node:fs/promises';
+import { hostname } from 'node:os';
+import { CONFINE } from '../program.ts';
+import { LOCK_NOTICE } from '../results.ts';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
@@ -14,6 +18,7 @@ const PERMANENT: readonly BackupErrorCode[] = ['NO_SPACE', 'NO_REPOSITORY', 'UNT
 
 export interface ResticOptions {
   readonly cwd?: string;
+  readonly discardsOutput?: boolean;
   /** How often one request may fail. The delays double from 1 s, so the default takes about a minute. */
   readonly attempts?: number;
   readonly timeoutMs?: number;
@@ -38,12 +43,35 @@ export class NoResponse extends BackupError {
 
 /** Runs restic's commands. restic retries a request for 15 minutes and has no option for that, so this stops it sooner. */
 export class Restic {
+  /** At most this time was lost to other clients' locks. */
+  lockedMs = 0;
   readonly #access: Access;
   readonly #signal: AbortSignal;
 
-  constructor(access: Access, signal: AbortSignal) {
+  readonly #givesUp: () => boolean;
+
+  /** @param givesUp cuts the wait for another client's lock short */
+  constructor(access: Access, signal: AbortSignal, givesUp = () => false) {
+    this.#givesUp = givesUp;
     this.#access = access;
     this.#signal = signal;
+  }
+
+  with(signal: AbortSignal, givesUp?: () => boolean): Restic {
+    return new Restic(this.#access, signal, givesUp);
+  }
+
+  /** Runs a command for the user, with restic's own output. @returns its exit code */
+  async runAttached(args: readonly string[]): Promise<number> {
+    const child = spawn(...this.#commandLine(args), { env: this.#access.env, stdio: 'inherit' });
+    this.#signal.addEventListener('abort', () => child.kill('SIGINT'));
+    return (await once(child, 'close'))[0] ?? 1;
+  }
+
+  /** A restore needs chmod for the files that it writes. */
+  #commandLine(args: readonly string[]): [program: string, args: string[]] {
+    const all = [...this.#access.args, ...args];
+    return this.#access.lacksChmod && !args.includes('restore') ? [CONFINE, ['no-chmod', 'restic', ...all]] : ['restic', all];
   }
 
   async run(
@@ -53,10 +81,10 @@ export class Restic {
     const { cwd, attempts = 7, timeoutMs, attach } = options;
     this.#signal.throwIfAborted();
     const extra = attach ? 'pipe' : 'ignore';
-    const child = spawn('restic', [...this.#access.args, '--json', '--quiet', ...args], {
+    const child = spawn(...this.#commandLine(['--json', '--quiet', ...args]), {
       cwd,
       env: this.#access.env,
-      stdio: ['ignore', 'pipe', 'pipe', extra, extra],
+      stdio: ['ignore', options.discardsOutput ? 'ignore' : 'pipe', 'pipe', extra, extra],
     });
     await once(child, 'spawn');
     let stoppedFor: unknown;
@@ -90,7 +118,7 @@ export class Restic {
     attach?.(child, stop);
 
     const [stdout, [exitCode, killedBy]] = await Promise.all([
-      text(child.stdout as Readable),
+      child.stdout ? text(child.stdout) : '',
       once(child, 'close'),
     ]);
     clearTimeout(timer);
@@ -103,7 +131,7 @@ export class Restic {
 
   /**
    * Runs a command that needs a lock, and waits for other clients. restic also waits for a lock whose process has died,
-   * so those are removed between the attempts.
+   * so those are removed between the attempts. Call it under the lock of the service's state.
    */
   async runLocked(
     args: readonly string[],
@@ -112,12 +140,31 @@ export class Restic {
   ): ReturnType<Restic['run']> {
     const deadline = performance.now() + waitMs;
     for (let retryMs = 0; ; retryMs = Math.min(Math.max(deadline - performance.now(), 1), 20_000)) {
+      this.lockedMs += retryMs;
       try {
         return await this.run([`--retry-lock=${Math.ceil(retryMs)}ms`, ...args], options);
       } catch (error) {
-        if (!hasCode(error, 'LOCKED') || (retryMs > 0 && performance.now() >= deadline)) throw error;
+        const isOver = retryMs > 0 && (performance.now() >= deadline || this.#givesUp());
+        if (!hasCode(error, 'LOCKED') || isOver) throw error;
+        await this.#removeStaleLocks((error as Error).message);
       }
-      await this.run(['unlock']);
     }
+  }
+
+  /**
+   * restic takes a lock with this host name for live if any thread has its PID, which is likely in a container. It
+   * cannot remove a single lock, but no other exists alongside an exclusive one.
+   */
+  async #removeStaleLocks(conflict: string): Promise<void> {
+    const [, isExclusive, pid, host = 'another client'] = /locked (exclusively )?by PID (\d+) on ([\w.-]+)/.exec(conflict) ?? [];
+    const isOwn = host === hostname();
+    const isDead = isOwn && (await readFile(`/proc/${pid}/comm`, 'utf8').catch(() => '')) !== 'restic\n';
+    if (!isOwn) console.error(`${LOCK_NOTICE}${host}`);
+    await this.run(isExclusive && isDead ? ['unlock', '--remove-all'] : ['unlock']);
+  }
+
+  /** Returns once no other client has the repository to itself. */
+  async untilShared(waitMs: number): Promise<void> {
+    await this.runLocked(['cat', 'config'], waitMs);
   }
 }

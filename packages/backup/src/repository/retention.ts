@@ -1,4 +1,5 @@
 /** Removes the snapshots that a new one makes unnecessary: those of the same app, service, lineage and reason. */
+import { filesTag, type StoredSnapshot } from './snapshots.ts';
 import * as v from 'valibot';
 import type { BackupConfig, Keep } from '../config.ts';
 import { BackupError, hasCode } from '../errors.ts';
@@ -19,8 +20,8 @@ const groups = v.array(v.object({ remove: v.nullable(v.array(v.object({ id: v.st
 export async function applyRetention(
   restic: Restic,
   { app, keep }: BackupConfig,
-  saved: Snapshot,
-  earlier: readonly Snapshot[],
+  saved: StoredSnapshot,
+  earlier: readonly StoredSnapshot[],
   maxWaitMs: number,
 ): Promise<string[]> {
   const policy = policyFor(keep, saved.reason);
@@ -32,10 +33,13 @@ export async function applyRetention(
     // Removal needs the repository to itself. The wait grows with the backlog, so that a slower backup at the same
     // time each night cannot prevent it for good.
     const waitMs = Math.min(LOCK_WAIT_MS * ids.length ** 2, maxWaitMs);
+    const files = await unusedFiles(restic, app, [saved, ...earlier], ids);
     // restic 0.18.0 exits with 0 if it cannot remove a snapshot, and `forget --prune` would still delete its data.
-    const { stderr } = await restic.runLocked(['forget', ...ids], waitMs);
+    const { stderr } = await restic.runLocked(['forget', ...ids, ...files], waitMs);
     if (stderr.includes('unable to remove')) throw new BackupError(diagnose(stderr), stderr);
-    await restic.runLocked(['prune'], waitMs);
+    // A deploy does not wait for what the next scheduled backup does anyway.
+    if (saved.reason !== 'deploy' || !earlier.some(({ reason }) => reason === 'scheduled'))
+      await restic.runLocked(['prune'], waitMs);
     return [];
   } catch (error) {
     if (hasCode(error, 'LOCKED'))
@@ -61,4 +65,13 @@ async function expired(restic: Restic, app: string, policy: Keep, saved: Snapsho
   const ids = v.parse(groups, JSON.parse(stdout)).flatMap(({ remove }) => remove?.map(({ id }) => id) ?? []);
   // After the clock was set back, the new snapshot looks old.
   return ids.filter((id) => id !== saved.id);
+}
+
+/** The snapshots of a database's other volumes whose dump expires, or has failed. @param dumps newest first */
+async function unusedFiles(restic: Restic, app: string, dumps: readonly [StoredSnapshot, ...StoredSnapshot[]], expiring: readonly string[]): Promise<string[]> {
+  if (!dumps.some(({ files }) => files)) return [];
+  const { stdout } = await restic.run(['snapshots', '--no-lock', `--host=${app}`, `--tag=${filesTag(dumps[0])}`]);
+  const used = dumps.filter(({ id }) => !expiring.includes(id)).map(({ files }) => files);
+  const all = v.parse(v.array(v.object({ id: v.string() })), JSON.parse(stdout));
+  return all.map(({ id }) => id).filter((id) => !used.includes(id));
 }

@@ -119,7 +119,7 @@ export async function saveFiles(target: Target, files: Files): Promise<Saved> {
  *
  * @returns whether it is no longer listed
  */
-async function withdraw({ restic, app, lockWaitMs }: Target, id: string): Promise<boolean> {
+export async function withdraw({ restic, app, lockWaitMs }: Target, id: string): Promise<boolean> {
   const succeeds = (...args: string[]) =>
     restic.runLocked(args, lockWaitMs).then(
       () => true,

@@ -10,12 +10,19 @@ export const INCOMPLETE_TAG = 'complete=no';
 const OPENING = { attempts: 4, timeoutMs: 20_000 };
 
 export type Content = (typeof CONTENTS)[number];
-export type StoredSnapshot = Snapshot & { readonly content: Content };
-type Description = Pick<StoredSnapshot, 'service' | 'kind' | 'reason' | 'lineage' | 'origin' | 'content'>;
+export type StoredSnapshot = Snapshot & {
+  readonly content: Content;
+  /** The ID of the snapshot with a database's other volumes. */
+  readonly files?: string;
+};
+type Description = Pick<StoredSnapshot, 'service' | 'kind' | 'reason' | 'lineage' | 'origin' | 'content' | 'files'>;
 
 export function tagsOf({ service, ...others }: Description): string[] {
   return [service, ...Object.entries(others).map((entry) => entry.join('=')), `service=${service}`];
 }
+
+/** The only tag of a snapshot with a database's other volumes. It is not listed, and lasts as long as its dump. */
+export const filesTag = ({ service, lineage }: Pick<Snapshot, 'service' | 'lineage'>) => `files-of=${service}/${lineage}`;
 
 /** The tag of an empty snapshot that marks another as incomplete. */
 export const markerTag = (id: string) => `incomplete=${id}`;
@@ -27,6 +34,7 @@ const description = v.object({
   lineage: v.string(),
   origin: v.string(),
   content: v.fallback(v.picklist(CONTENTS), 'data'),
+  files: v.exactOptional(v.string()),
 });
 
 const listing = v.array(
@@ -52,6 +60,8 @@ export function parseSnapshots(json: string): StoredSnapshot[] {
       const pairs = tags.map((tag) => tag.split('=')).filter(({ length }) => length === 2);
       const { success, output } = v.safeParse(description, Object.fromEntries(pairs));
       if (!success || incomplete.includes(id) || allTags.has(markerTag(id))) return [];
+      // `restic repair snapshots` cuts the lost parts out of a file.
+      if (tags.includes('repaired')) return [];
       const bytes = summary?.total_bytes_processed ?? 0;
       return { ...output, id, time: new Date(time).toISOString(), bytes, isEmpty: output.content === 'none' };
     })
@@ -74,7 +84,7 @@ export async function listSnapshots(
   return parseSnapshots(stdout);
 }
 
-export function findSnapshot(snapshots: readonly Snapshot[], service: string, id: string): Snapshot {
+export function findSnapshot<Each extends Snapshot>(snapshots: readonly Each[], service: string, id: string): Each {
   const found = snapshots.find((each) => each.service === service && each.id === id);
   if (!found) throw new BackupError('NO_SNAPSHOT', `${service} has no snapshot ${id}`);
   return found;

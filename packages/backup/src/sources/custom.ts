@@ -1,4 +1,5 @@
 /** A service with the user's commands: one writes a dump to stdout, and the other reads it from stdin. */
+import type { Dump, Loaded } from './database.ts';
 import { readFile } from 'node:fs/promises';
 import type { Source } from '../config.ts';
 import { BUSYBOX, type Chunks, isInstalled, type ProgramOptions, run, stream } from '../program.ts';
@@ -29,10 +30,10 @@ export class Custom implements Database {
     return stream(argumentsOf(this.#commands.dump), this.#options);
   }
 
-  async load(input: AsyncIterable<Buffer>): Promise<string> {
+  async load(dump: Dump): Promise<Loaded> {
     await waitUntil(isListening, LISTEN_WAIT_MS, this.#options.signal);
-    await run(argumentsOf(this.#commands.restore), { ...this.#options, input });
-    return 'the restore command succeeded';
+    await run(argumentsOf(this.#commands.restore), { ...this.#options, input: dump() });
+    return { summary: 'the restore command succeeded', omitted: [] };
   }
 }
 

@@ -15,8 +15,34 @@ export interface Database {
   connect(waitMs: number): Promise<void>;
   survey(): Promise<Survey>;
   dump(): Chunks;
-  /** Replaces all data of a freshly initialized server, and describes the result. */
-  load(dump: AsyncIterable<Buffer>): Promise<string>;
+  /** Replaces all data of a freshly initialized server. @param isPartial continues after errors, and lists them */
+  load(dump: Dump, isPartial?: boolean): Promise<Loaded>;
+}
+
+/** Each call reads it from the start. */
+export type Dump = () => AsyncIterable<Buffer>;
+
+export interface Loaded {
+  readonly summary: string;
+  readonly omitted: string[];
+}
+
+const OMISSIONS_MAX = 200;
+const OMISSION_LENGTH = 300;
+
+/** Collects what a load has left out, within a fixed size. */
+export class Omissions {
+  readonly #texts: string[] = [];
+  #more = 0;
+
+  add(text: string): void {
+    if (this.#texts.length < OMISSIONS_MAX) this.#texts.push(text.slice(0, OMISSION_LENGTH));
+    else this.#more++;
+  }
+
+  list(): string[] {
+    return this.#more > 0 ? [...this.#texts, `and ${this.#more} more`] : this.#texts;
+  }
 }
 
 export interface Address {

@@ -1,4 +1,6 @@
 /** All databases and roles of a PostgreSQL server, as the SQL script of pg_dumpall. */
+import { type Dump, type Loaded, Omissions } from './database.ts';
+import { type Adaptations, adaptStatements, OMITTED } from './postgres-statements.ts';
 import { type Chunks, lines, type ProgramOptions, run, stream } from '../program.ts';
 import {
   type Address,
@@ -30,9 +32,21 @@ const dropDatabases = (options: string) => `
   SELECT format('ALTER DATABASE %I IS_TEMPLATE false', datname), format('DROP DATABASE %I ${options}', datname)
   FROM pg_database WHERE datname NOT IN ('postgres', 'template0', 'template1') \\gexec`;
 
+/** An earlier attempt may have created subscriptions, which prevent the removal of their database. */
+const DROP_SUBSCRIPTIONS = `
+  SELECT format('ALTER SUBSCRIPTION %1$I SET (slot_name = NONE); DROP SUBSCRIPTION %1$I', subname) FROM pg_subscription
+  WHERE subdbid = (SELECT oid FROM pg_database WHERE datname = current_database()) \\gexec`;
+
+const FINISH_TIMESCALE = `
+  SELECT format('SELECT %s.timescaledb_post_restore()', extnamespace::regnamespace) FROM pg_extension
+  WHERE extname = 'timescaledb' \\gexec`;
+
+/** The SQLSTATEs of an undefined function, table and object. */
+const UNDEFINED_NAME = /: +(42883|42P01|42704): /;
+
 export class Postgres implements Database {
   readonly #options: ProgramOptions;
-  readonly #user = imageVariable('POSTGRES_USER') ?? 'postgres';
+  readonly user = imageVariable('POSTGRES_USER') ?? 'postgres';
 
   constructor({ host, port }: Address, options: ProgramOptions) {
     const env = {
@@ -40,7 +54,7 @@ export class Postgres implements Database {
       PGHOST: host,
       PGHOSTADDR: undefined,
       ...(port && { PGPORT: String(port) }),
-      PGUSER: this.#user,
+      PGUSER: this.user,
       PGPASSWORD: imageVariable('POSTGRES_PASSWORD', 'PGPASSWORD'),
       PGDATABASE: 'postgres',
       PGCONNECT_TIMEOUT: '20',
@@ -59,7 +73,7 @@ export class Postgres implements Database {
 
   async survey(): Promise<Survey> {
     return {
-      content: contentOf(await this.#tables(), imageVariable('POSTGRES_DB') ?? this.#user),
+      content: contentOf(await this.#tables(), imageVariable('POSTGRES_DB') ?? this.user),
       warnings: [],
     };
   }
@@ -72,38 +86,60 @@ export class Postgres implements Database {
     );
   }
 
-  async load(dump: AsyncIterable<Buffer>): Promise<string> {
-    const canForce = Number(await this.#query('SHOW server_version_num')) >= 130_000;
-    await this.#query(dropDatabases(canForce ? '(FORCE)' : ''));
-    const roles = await this.#query(
-      'SELECT quote_ident(rolname) FROM pg_roles ORDER BY rolname <> session_user',
-    );
-    await run(PSQL, {
-      ...this.#options,
-      input: withExistingRoles(canForce ? withForcedDrop(dump) : dump, roles),
-    });
+  /** A search path may resolve a name differently than the dump intends, so it is only used if the dump needs it. */
+  async load(dump: Dump, isPartial = false): Promise<Loaded> {
+    let omitted = await this.#attempt(dump, { hasSearchPath: isPartial, isPartial });
+    if (!omitted) {
+      for (const database of await this.#databases()) await this.query(DROP_SUBSCRIPTIONS, database);
+      omitted = (await this.#attempt(dump, { hasSearchPath: true, isPartial })) ?? [];
+    }
     // A dump has no statistics, without which the app's first queries would be slow.
-    for (const database of await this.#databases())
-      await this.#query('SET statement_timeout = 0; ANALYZE', database);
-    return describeTables(await this.#tables());
+    for (const database of ['template1', ...(await this.#databases())])
+      await this.query(`SET statement_timeout = 0; ${FINISH_TIMESCALE}\n\\unset ON_ERROR_STOP\nANALYZE`, database);
+    return { summary: describeTables(await this.#tables()), omitted };
+  }
+
+  /** @returns what was omitted; undefined if the dump may need a search path */
+  async #attempt(dump: Dump, adaptations: Adaptations): Promise<string[] | undefined> {
+    const { hasSearchPath, isPartial } = adaptations;
+    const canForce = Number(await this.query('SHOW server_version_num')) >= 130_000;
+    await this.query(dropDatabases(canForce ? '(FORCE)' : ''));
+    const roles = await this.query('SELECT quote_ident(rolname) FROM pg_roles ORDER BY rolname <> session_user');
+    const omissions = new Omissions();
+    let lacksName = false;
+    const onStderr = (line: string) => {
+      lacksName ||= UNDEFINED_NAME.test(line);
+      // Severities may be translated. The classes 00 and 01 are notices and warnings.
+      const text = line.split(OMITTED)[1] ?? (isPartial && /^\S+ ?: +(?!0[01])[\dA-Z]{5}: (.*)/.exec(line)?.[1]);
+      if (text) omissions.add(text);
+      else if (isPartial && /^\S+ ?: +COPY /.test(line)) omissions.add(`the rows of ${/COPY ([^,]+)/.exec(line)?.[1]}`);
+    };
+    const input = adaptStatements(withExistingRoles(canForce ? withForcedDrop(dump()) : dump(), roles), adaptations);
+    try {
+      await run([...PSQL, '--set=VERBOSITY=verbose', `--set=ON_ERROR_STOP=${!isPartial}`], { ...this.#options, input, onStderr });
+      return omissions.list();
+    } catch (error) {
+      if (lacksName && !hasSearchPath) return undefined;
+      throw error;
+    }
   }
 
   /** A connection limit of -2 marks a database whose removal was interrupted. */
   async #databases(): Promise<string[]> {
     const sql = `SELECT ${hex('datname')} FROM pg_database WHERE datallowconn AND datconnlimit <> -2 AND datname <> 'template1'`;
-    return (await this.#query(sql)).map(fromHex);
+    return (await this.query(sql)).map(fromHex);
   }
 
   async #tables(): Promise<Table[]> {
     const tables: Table[] = [];
     for (const database of await this.#databases()) {
-      for (const row of await this.#query(TABLES, database))
+      for (const row of await this.query(TABLES, database))
         tables.push({ database, name: fromHex(row.slice(0, -2)), hasRows: row.endsWith('|t') });
     }
     return tables;
   }
 
-  #query(input: string, database = 'postgres'): Promise<string[]> {
+  query(input: string, database = 'postgres'): Promise<string[]> {
     return lines(PSQL, { ...this.#options, input, env: { ...this.#options.env, PGDATABASE: database } });
   }
 }
