@@ -10,6 +10,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <mntent.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -164,11 +165,47 @@ static void start_at_once(const char *service) {
   if (unlink(path) != 0) fail(path);
 }
 
-/* Many images have a user without a home, or with one that belongs to root. */
+/* Whether something is mounted at a path or below it. */
+static int has_mount(const char *path) {
+  FILE *table = setmntent("/proc/self/mounts", "re");
+  if (!table) fail("/proc/self/mounts");
+  size_t length = strlen(path);
+  int is_found = 0;
+  for (struct mntent *each; !is_found && (each = getmntent(table));)
+    is_found = !strncmp(each->mnt_dir, path, length) && strchr("/", each->mnt_dir[length]);
+  endmntent(table);
+  return is_found;
+}
+
+/* Caches are what a writable home is for, so the read-only ones from the image's build are left out. */
+static void link_from_home(const char *path, const char *name) {
+  char link[PATH_MAX];
+  if ((!strcmp(name, ".cache") || !strcmp(name, ".npm")) && !has_mount(path)) return;
+  snprintf(link, sizeof link, HOME "/%s", name);
+  if (symlink(path, link) != 0 && errno != EEXIST) fail(link);
+}
+
+/* A user without a passwd entry has the home "/". Of its entries, only the app's mounts belong to that user. */
+static void link_from_root(const char *path, const char *name) {
+  const char *const system[] = {"dev", "etc", "opt", "proc", "run", "sys", "tmp", "usr", "var", NULL};
+  for (int at = 0; system[at]; at++) {
+    if (!strcmp(name, system[at])) return;
+  }
+  if (has_mount(path + 1)) link_from_home(path + 1, name);
+}
+
+/*
+ * Many images have a user without a home, or with one that belongs to root. The substitute must hide nothing that the
+ * app would find in the original, least of all a volume.
+ */
 static void provide_home(void) {
-  const char *home = getenv("HOME");
-  if (home && access(home, W_OK | X_OK) == 0) return;
+  const char *given = getenv("HOME");
+  char home[PATH_MAX];
+  if (given && access(given, W_OK | X_OK) == 0) return;
+  int exists = given && realpath(given, home), is_root = exists && !strcmp(home, "/");
+  if (exists && !is_root && has_mount(home)) return;
   mkdir(HOME, 0700);
+  if (exists) each_entry(home, is_root ? link_from_root : link_from_home);
   setenv("HOME", HOME, 1);
 }
 
