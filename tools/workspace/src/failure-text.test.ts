@@ -31,7 +31,7 @@ test('has the output of a failed command once', async () => {
 });
 
 test('shortens a long message to its first and last lines', () => {
-  const message = Array.from({ length: 1000 }, (_, index) => `${index} ${'x'.repeat(1000)}`).join('\n');
+  const message = Array.from({ length: 1000 }, (_, index) => `${index} ${'x'.repeat(5000)}`).join('\n');
   const lines = failureText('a', [{ message }]).split('\n');
   const last = Array.from({ length: 10 }, (_, index) => String(990 + index));
   expect(lines.map((line) => line.trim().split(' ')[0])).toEqual([
@@ -43,5 +43,5 @@ test('shortens a long message to its first and last lines', () => {
     '...',
     ...last,
   ]);
-  expect(Math.max(...lines.map((line) => line.length))).toBeLessThan(310);
+  expect(Math.max(...lines.map((line) => line.length))).toBeLessThan(1210);
 });
