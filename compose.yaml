@@ -1,4 +1,4 @@
-# Run `docker compose up --scale webapp=5`, then open http://127.0.0.1:8080. See docs/guides/compose.md.
+# Run `docker compose up --scale webapp=5`, then open http://127.0.0.1:8080. See docs/guides/other-setups/docker-compose-up.md.
 name: rollcall
 
 x-node: &node
@@ -18,7 +18,7 @@ x-node: &node
     default:
       aliases: [rollcall]
 
-# Rollcall does not publish its images on Docker Hub, so they must not be pulled. See docs/guides/images.md.
+# Rollcall does not publish its images on Docker Hub, so they must not be pulled. See docs/reference/images.md.
 services:
   haproxy:
     <<: *node

@@ -1,5 +1,5 @@
 # Runs a balancer on each Swarm host and any number of web nodes. Run `docker stack deploy -c stack.yaml rollcall`,
-# then open port 8080 on any host. See docs/guides/stack.md.
+# then open port 8080 on any host. See docs/guides/other-setups/docker-stack-deploy.md.
 version: "3.9"
 
 x-node: &node

@@ -9,7 +9,7 @@ import {
   withPackages,
 } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import dashboard from '../../../docs/guides/grafana.json' with { type: 'json' };
+import dashboard from '../../../docs/guides/operate/grafana.json' with { type: 'json' };
 import { script, send, startAll } from './scripted/services.ts';
 
 let cluster: Cluster;

@@ -1,6 +1,6 @@
 /*
  * Docker passes any command to the image's ENTRYPOINT. A node also accepts a complete command line, which names its own
- * program, so the ENTRYPOINT is left out where it would take that program's name for an argument. docs/guides/apps.md has the rules.
+ * program, so the ENTRYPOINT is left out where it would take that program's name for an argument. docs/reference/containers.md has the rules.
  */
 #define _GNU_SOURCE
 #include <ctype.h>

@@ -59,7 +59,7 @@ const definitions = [
     name: 'allow-from',
     examples: ['10.0.0.0/8,::1', 'cluster', 'cloudflare'],
     description:
-      'Only these addresses and ranges have access; `cluster` stands for all members, and `cloudflare` for whatever comes [through Cloudflare](../guides/cdn.md#accept-only-the-cdn). Other clients get 403, and their TCP connections are closed.',
+      'Only these addresses and ranges have access; `cluster` stands for all members, and `cloudflare` for whatever comes [through Cloudflare](../guides/traffic/cdn.md#accept-only-the-cdn). Other clients get 403, and their TCP connections are closed.',
     expected:
       'a comma-separated list of IP addresses, CIDR ranges such as 10.0.0.0/8, `cluster` or `cloudflare`',
     parse: parseAllowList,
@@ -204,7 +204,7 @@ const definitions = [
     name: 'retry-404',
     examples: ['all', 'off'],
     description:
-      'Which 404s are [retried at the other release](../guides/deploys.md#assets-during-a-deploy) during a deploy. Default: `assets`.',
+      'Which 404s are [retried at the other release](rollouts.md#assets-during-a-deploy) during a deploy. Default: `assets`.',
     ...oneOf('assets', 'all', 'off'),
   },
   {
@@ -217,7 +217,7 @@ const definitions = [
     name: 'buffering',
     examples: ['on'],
     description:
-      'Buffers large requests and responses on disk, so that [slow clients](../guides/slow-clients.md) do not occupy the app. Default: `off`.',
+      'Buffers large requests and responses on disk, so that [slow clients](../guides/traffic/uploads-and-streams.md#slow-clients-and-buffering) do not occupy the app. Default: `off`.',
     ...oneOf('on', 'off'),
   },
 ] as const satisfies readonly SettingDefinition[];

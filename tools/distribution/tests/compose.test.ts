@@ -39,7 +39,7 @@ test('the gossip key of the environment reaches the nodes', async () => {
 });
 
 test("the guide's internal route is open to members only", async () => {
-  const guide = await readFile(join(workspace, 'docs/guides/compose.md'), 'utf8');
+  const guide = await readFile(join(workspace, 'docs/guides/other-setups/docker-compose-up.md'), 'utf8');
   const override = join(await composition.stage.directory(), 'compose.override.yaml');
   await writeFile(override, /^# compose\.override\.yaml\n[^`]+/m.exec(guide)?.[0] ?? '');
   await composition.compose('-f', override, 'up', '--detach', 'haproxy', 'stock');

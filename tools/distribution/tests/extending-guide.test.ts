@@ -34,9 +34,9 @@ afterAll(async () => {
   await stage?.close();
 });
 
-/** docs/guides/node-types.md with unique names, free ports, and an image `nginx` that needs no registry. */
+/** docs/guides/extend/node-types.md with unique names, free ports, and an image `nginx` that needs no registry. */
 async function pageWith(nginx: string): Promise<string> {
-  const text = await readFile(join(workspace, 'docs/guides/node-types.md'), 'utf8');
+  const text = await readFile(join(workspace, 'docs/guides/extend/node-types.md'), 'utf8');
   const [http, stats, tcp] = await threeFreePorts();
   return (
     text

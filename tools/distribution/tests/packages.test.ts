@@ -41,9 +41,9 @@ afterAll(async () => {
   await stage?.close();
 });
 
-/** docs/guides/packages.md with unique names and free ports. */
+/** docs/guides/extend/npm-packages.md with unique names and free ports. */
 async function uniquePage(): Promise<string> {
-  const text = await readFile(join(workspace, 'docs/guides/packages.md'), 'utf8');
+  const text = await readFile(join(workspace, 'docs/guides/extend/npm-packages.md'), 'utf8');
   const [http, stats] = await threeFreePorts();
   return text
     .replaceAll(/\bgreeter\b/g, `greeter${own}`)

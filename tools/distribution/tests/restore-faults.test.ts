@@ -153,7 +153,7 @@ beforeAll(async () => {
   terminal = await Terminal.withCli(await stage.directory(), {
     DOCKER_CONFIG: dirname(dirname(await dockerTool('docker-compose'))),
   });
-  const guide = await readFile(join(workspace, 'docs/guides/restore.md'), 'utf8');
+  const guide = await readFile(join(workspace, 'docs/guides/data/restore-and-recover.md'), 'utf8');
   const redisCommands = guide.match(/^ +(dump|restore): redis-cli.*/gm)?.join('\n') ?? '';
   await writeFile(join(terminal.directory, 'compose.yaml'), composeFile(images, [...ports], redisCommands));
   await terminal.run(`mkdir init sql cache 'my uploads' && touch single && printf 'appendonly yes\\nprotected-mode no\\n' > redis.conf &&

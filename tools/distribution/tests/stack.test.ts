@@ -23,11 +23,12 @@ afterEach(async ({ task }) => {
 });
 afterAll(() => swarm?.close());
 
-/** A stack file that docs/guides/stack.md shows. */
+/** A stack file that docs/guides/other-setups/docker-stack-deploy.md shows. */
 async function shownFile(name: string): Promise<string> {
-  const page = await readFile(join(workspace, 'docs/guides/stack.md'), 'utf8');
+  const page = await readFile(join(workspace, 'docs/guides/other-setups/docker-stack-deploy.md'), 'utf8');
   const [, text] = page.split(`\`\`\`yaml\n# ${name}\n`);
-  if (text === undefined) throw new Error(`docs/guides/stack.md does not show ${name}`);
+  if (text === undefined)
+    throw new Error(`docs/guides/other-setups/docker-stack-deploy.md does not show ${name}`);
   return text.slice(0, text.indexOf('```'));
 }
 

@@ -9,7 +9,7 @@ const files = [...filesBelow(workspace)].map((path) => relative(workspace, path)
 const supplied = files.filter((path) => /\.(md|ya?ml|template|hbs)$/.test(path));
 
 /** These pages run their commands in a clone, where npx finds the workspace's program. */
-const IN_A_CLONE = ['CONTRIBUTING.md', 'docs/guides/node-types.md'];
+const IN_A_CLONE = ['CONTRIBUTING.md', 'docs/guides/extend/node-types.md'];
 
 function matches(pattern: RegExp, paths = supplied): string[] {
   return paths.flatMap((path) =>
@@ -28,7 +28,12 @@ test('no Compose service pulls one of our images', () => {
 });
 
 test('no Swarm task pulls one of our images, which it would do with any pull policy', () => {
-  expect(matches(/image: (.*:-)?["']?rollcall\/.*/g, ['stack.yaml', 'docs/guides/stack.md'])).toEqual([]);
+  expect(
+    matches(/image: (.*:-)?["']?rollcall\/.*/g, [
+      'stack.yaml',
+      'docs/guides/other-setups/docker-stack-deploy.md',
+    ]),
+  ).toEqual([]);
 });
 
 test('no unguarded `docker build` uses one of our images', () => {

@@ -124,7 +124,7 @@ ${SERVERS}{{/if}}
 /** Each old worker uses about 8 MB, plus the memory for its connections. */
 const OLD_PROCESSES_MAX = 50;
 
-/** The values that a template can use; docs/guides/templates.md lists them. */
+/** The values that a template can use; docs/guides/extend/haproxy-templates.md lists them. */
 interface TemplateValues
   extends Required<
       Omit<ConfigurationValues, 'servers' | 'sections' | 'trustedProxies' | 'accessLog' | 'maxHeaderKb'>

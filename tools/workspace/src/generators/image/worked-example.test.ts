@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import imageGenerator from './generator.js';
 
 const workspace = fileURLToPath(new URL('../../../../..', import.meta.url));
-const page = readFileSync(join(workspace, 'docs/guides/node-types.md'), 'utf8');
+const page = readFileSync(join(workspace, 'docs/guides/extend/node-types.md'), 'utf8');
 const [, example = ''] = /^## Customize(.*)/ms.exec(page) ?? [];
 
 /** Files that are not part of the example: builds, READMEs and tests that only this type has. */
