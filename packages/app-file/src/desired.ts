@@ -77,15 +77,28 @@ export async function desiredApp(
   const rules = multiHostRules(app.cluster);
   const specs = new Map([...named.services, ...named.plain].map((spec) => [spec.service, spec]));
   if (rules) project.reject(named.services.flatMap((spec) => unfitSecrets(spec, completed.secrets, rules)));
-  const resolving = app.services.map(async ({ service, role, count, dependsOn }): Promise<Workload[]> => {
-    const spec = specs.get(service);
-    if (!spec) return [];
-    const imageId =
-      images.get(service)?.running?.get(service) ??
-      (await runningImageId(containersOf({ service, role }, containers), spec.image, engine));
-    const { order = spec.extras?.updateOrder, 'at-a-time': atATime } = options;
-    return [{ service, role, count, dependsOn, spec, imageId, strategy: { order, atATime, batches: 'all' } }];
-  });
+  const resolving = app.services.map(
+    async ({ service, role, count, dependsOn, source }): Promise<Workload[]> => {
+      const spec = specs.get(service);
+      if (!spec) return [];
+      const imageId =
+        images.get(service)?.running?.get(service) ??
+        (await runningImageId(containersOf({ service, role }, containers), spec.image, engine));
+      const { order = spec.extras?.updateOrder, 'at-a-time': atATime } = options;
+      return [
+        {
+          service,
+          role,
+          count,
+          dependsOn,
+          spec,
+          imageId,
+          isPulled: !source.build,
+          strategy: { order, atATime, batches: 'all' },
+        },
+      ];
+    },
+  );
   const targets = (await Promise.all(resolving)).flat();
   rejectHandovers(targets, containers);
   const coverage = backupCoverage(app, images);
@@ -110,6 +123,7 @@ export async function desiredApp(
   return {
     whole: 'deploy',
     previewOf: app.previewOf,
+    backsUpFirst: app.cluster.backup?.['before-deploy'],
     skipsBackups: options['skip-backup'],
     workloads: [
       ...targets.map((each) => ({

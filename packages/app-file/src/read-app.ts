@@ -16,6 +16,7 @@ import { compileApp } from './file/compile.ts';
 import { EXTENSION, extensionOf, runsAsNodes } from './file/extension.ts';
 import type { Problem } from './file/problems.ts';
 import type { Project } from './file/project.ts';
+import { ambiguousSchedules } from './file/schedule.ts';
 import { mappingAt } from './file/values.ts';
 import { parseWritten } from './file/yaml.ts';
 import { type ConfigMount, type DataMount, placeMounts } from './mounts/place.ts';
@@ -50,7 +51,8 @@ export async function readApp(
     progress.warn(warning);
   const { problems, ...read } = await compileWithFiles(document, project);
   if (problems.length > 0) project.reject([...problems, ...(await allProblems(document, project))]);
-  for (const line of project.describe(unpublishedPorts(document))) progress.warn(line);
+  for (const line of project.describe([...unpublishedPorts(document), ...ambiguousSchedules(read.app)]))
+    progress.warn(line);
   return read;
 }
 

@@ -1,26 +1,23 @@
 /** One backup of one service: the guards, the snapshot, its verification, retention, and the restore test. */
-import { writeFile } from 'node:fs/promises';
+import { rm, stat, writeFile } from 'node:fs/promises';
 import { SCHEDULE_DIRECTORY } from '@rollcall/backend';
 import { REQUESTED_FILE } from '@rollcall/schedule';
-import { BackupError, hasCode } from './errors.ts';
-import { isAwaited } from './lock.ts';
-import { readRecord, updateRecord } from './record.ts';
-import { findDamage, withdrawUnlessWhole } from './repository/integrity.ts';
-import { filesTag, type StoredSnapshot } from './repository/snapshots.ts';
-import { recordingFailure, removeScratch, testIfDue } from './restore-test/run.ts';
-import { otherVolumes } from './sources/other-volumes.ts';
-import { rm, stat } from 'node:fs/promises';
 import { type BackupConfig, FILES_DIRECTORY, STATE_DIRECTORY } from './config.ts';
+import { BackupError, hasCode } from './errors.ts';
 import { checkContent, checkOrigin, ownIdentity } from './lineage.ts';
-import { withLock } from './lock.ts';
+import { isAwaited, withLock } from './lock.ts';
+import { readRecord, updateRecord } from './record.ts';
 import { CACHE_DIRECTORY } from './repository/access.ts';
+import { findDamage, withdrawUnlessWhole } from './repository/integrity.ts';
 import type { Restic } from './repository/restic.ts';
 import { applyRetention } from './repository/retention.ts';
 import { saveDump, saveFiles, type Target } from './repository/save.ts';
-import { listSnapshots, tagsOf } from './repository/snapshots.ts';
+import { filesTag, listSnapshots, type StoredSnapshot, tagsOf } from './repository/snapshots.ts';
+import { recordingFailure, removeScratch, testIfDue } from './restore-test/run.ts';
 import type { Reason, Result } from './results.ts';
 import { filesIn, ignoreMissing, surveyVolumes } from './sources/files.ts';
 import { databaseOf, dumpName } from './sources/kinds.ts';
+import { otherVolumes } from './sources/other-volumes.ts';
 import { rejectNewDamage, removeCopies, surveySqlite } from './sources/sqlite.ts';
 import { sqliteWarnings } from './sources/sqlite-files.ts';
 
@@ -56,7 +53,8 @@ export async function backUp(
       return await recordingFailure(config, backUpAlone(restic.with(signal, givesWay), config, request));
     } catch (error) {
       // The run is repeated after the command to which it has given way.
-      if (hasCode(error, 'LOCKED') && givesWay()) await writeFile(`${SCHEDULE_DIRECTORY}/${REQUESTED_FILE}`, '');
+      if (hasCode(error, 'LOCKED') && givesWay())
+        await writeFile(`${SCHEDULE_DIRECTORY}/${REQUESTED_FILE}`, '');
       throw error;
     } finally {
       await freeSpace();
@@ -90,10 +88,20 @@ async function backUpAlone(
     return { restic, app, args: [`--host=${app}`, `--tag=${tags.join()}`, from], lockWaitMs: waits.save };
   };
   // Their failure must not prevent the dump.
-  const [others] = await Promise.allSettled([saveOtherVolumes(config, targetFor([filesTag({ service, lineage })], latest?.files))]);
+  const [others] = await Promise.allSettled([
+    saveOtherVolumes(config, targetFor([filesTag({ service, lineage })], latest?.files)),
+  ]);
   if (others.status === 'rejected' && !hasCode(others.reason, 'INCOMPLETE')) throw others.reason;
   const files = others.status === 'fulfilled' ? others.value : undefined;
-  const description = { service, kind: source.kind, reason, lineage, origin, content, ...(files && { files }) };
+  const description = {
+    service,
+    kind: source.kind,
+    reason,
+    lineage,
+    origin,
+    content,
+    ...(files && { files }),
+  };
   const target = targetFor(tagsOf(description), latest?.id);
   const snapshot: StoredSnapshot = { ...description, ...(await save(target)), isEmpty: content === 'none' };
   await updateRecord({ saveSeconds: (performance.now() - startedAt - restic.lockedMs) / 1000 });
@@ -105,8 +113,16 @@ async function backUpAlone(
   if (others.status === 'rejected') throw others.reason;
   // A deploy has what it needs, and the next scheduled backup raises the alert.
   if (damage && reason === 'deploy')
-    return { snapshot, warnings: [...warnings, 'This snapshot is whole, but the repository is damaged.'], hasFailedTest: true };
-  if (damage) throw new BackupError('DAMAGED', `the new snapshot ${snapshot.id.slice(0, 8)} is whole\n${damage.detail}`);
+    return {
+      snapshot,
+      warnings: [...warnings, 'This snapshot is whole, but the repository is damaged.'],
+      hasFailedTest: true,
+    };
+  if (damage)
+    throw new BackupError(
+      'DAMAGED',
+      `the new snapshot ${snapshot.id.slice(0, 8)} is whole\n${damage.detail}`,
+    );
 
   const more = await applyRetention(restic, config, snapshot, earlier, waits.retention);
   await removeCopies();

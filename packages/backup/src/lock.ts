@@ -1,10 +1,10 @@
+import { once } from 'node:events';
 import { statSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
-import { STATE_DIRECTORY } from './config.ts';
-import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SCHEDULE_DIRECTORY } from '@rollcall/backend';
 import { tryWithLock } from '@rollcall/schedule';
+import { STATE_DIRECTORY } from './config.ts';
 
 /** Whoever waits for a lock keeps touching this file. */
 const WAITING_FILE = `${STATE_DIRECTORY}/waiting`;

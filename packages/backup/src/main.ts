@@ -1,19 +1,17 @@
 /** The program of a backup node. README.md describes its subcommands. */
-import { tryWithLock } from '@rollcall/schedule';
-import { STATE_DIRECTORY } from './config.ts';
-import { RECORDED_ERRORS } from './errors.ts';
-import { withLock } from './lock.ts';
+
 import { createReadStream } from 'node:fs';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { text } from 'node:stream/consumers';
 import { parseArgs } from 'node:util';
 import { FAILURE_FILE } from '@rollcall/backend';
+import { tryWithLock } from '@rollcall/schedule';
 import * as v from 'valibot';
 import { backUp } from './backup.ts';
-import { type BackupConfig, CONFIG_FILE, configSchema } from './config.ts';
-import { BACKUP_ERRORS, BackupError } from './errors.ts';
+import { type BackupConfig, CONFIG_FILE, configSchema, STATE_DIRECTORY } from './config.ts';
+import { BACKUP_ERRORS, BackupError, RECORDED_ERRORS } from './errors.ts';
 import { adopt } from './lineage.ts';
-import { holdSchedule } from './lock.ts';
+import { holdSchedule, withLock } from './lock.ts';
 import { redact } from './redact.ts';
 import { prepareAccess } from './repository/access.ts';
 import { Restic } from './repository/restic.ts';
@@ -65,12 +63,16 @@ async function execute(restic: Restic, config: BackupConfig): Promise<Result<Sub
   }
   // The dump is in a volume, and therefore on the same disk as the scratch database.
   if (subcommand === 'load' && first) {
-    const { summary, omitted } = await watchingSpace(first, stopping, () => loadDump(config, first, signal, values.partial));
+    const { summary, omitted } = await watchingSpace(first, stopping, () =>
+      loadDump(config, first, signal, values.partial),
+    );
     return { summary, omitted: omitted.map((each) => redact(each)) };
   }
   if (subcommand === 'unlock') {
     const isIdle = await tryWithLock(STATE_DIRECTORY, () => restic.untilShared(0));
-    return { summary: isIdle ? 'The repository has no exclusive lock.' : `A backup of ${service} is running.` };
+    return {
+      summary: isIdle ? 'The repository has no exclusive lock.' : `A backup of ${service} is running.`,
+    };
   }
   if (subcommand === 'backup') {
     const reason = v.parse(v.picklist(REASONS), values.reason);

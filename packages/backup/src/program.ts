@@ -1,8 +1,9 @@
 /** Runs other programs. Each inherits only what it is given, and stops when the signal aborts. */
-import { createInterface } from 'node:readline';
+
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { BackupError, type BackupErrorCode } from './errors.ts';
@@ -35,7 +36,10 @@ export async function* stream(
 ): AsyncGenerator<Buffer> {
   signal.throwIfAborted();
   // It gets a process group, because pg_dumpall and shells have children that would keep a transaction open.
-  const child = spawn(isOffline ? CONFINE : program, isOffline ? ['offline', program, ...args] : args, { ...options, detached: true });
+  const child = spawn(isOffline ? CONFINE : program, isOffline ? ['offline', program, ...args] : args, {
+    ...options,
+    detached: true,
+  });
   if (onStderr) createInterface(child.stderr).on('line', onStderr);
   let isClosed = false;
   const stop = () => {

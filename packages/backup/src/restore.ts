@@ -1,13 +1,13 @@
 /** The two halves of reading a snapshot back. They run apart, because the scratch database has no network. */
 import { createReadStream } from 'node:fs';
 import { access } from 'node:fs/promises';
-import type { Loaded } from './sources/database.ts';
 import { join } from 'node:path';
 import * as v from 'valibot';
 import { type BackupConfig, isDump } from './config.ts';
 import { BackupError } from './errors.ts';
 import type { Restic } from './repository/restic.ts';
 import { findSnapshot, listSnapshots } from './repository/snapshots.ts';
+import type { Loaded } from './sources/database.ts';
 import { counted } from './sources/database.ts';
 import { FILES_NAME, filesIn } from './sources/files.ts';
 import { databaseOf, dumpName } from './sources/kinds.ts';
@@ -43,7 +43,8 @@ export async function fetchSnapshot(
     shortage(directory, bytes) && shortage(directory, isDump(kind) ? bytes : await distinctBytes(restic, id));
   if (error) throw error;
   // Without a lock, read-only credentials suffice.
-  const restore = (name: string, from = id) => restic.run([...download(`${from}:/${name}`, directory), '--no-lock']);
+  const restore = (name: string, from = id) =>
+    restic.run([...download(`${from}:/${name}`, directory), '--no-lock']);
   if (isDump(kind)) {
     await restore('');
     if (others) await restore(FILES_NAME, others);

@@ -1,6 +1,7 @@
 /** What the program prints with `--json`: one line, with a result or an error. */
-import { STATE_DIRECTORY } from './config.ts';
+
 import * as v from 'valibot';
+import { STATE_DIRECTORY } from './config.ts';
 import { BACKUP_ERRORS, type BackupErrorCode } from './errors.ts';
 
 export const REASONS = ['scheduled', 'manual', 'deploy'] as const;

@@ -34,6 +34,8 @@ export interface DeployContext extends Cluster, Session {
   readonly read: () => Promise<Cluster>;
   /** How long a node may take to become ready. */
   readonly readyTimeoutMs: number;
+  /** The command line has not set that timeout, so a service may have its own. */
+  readonly hasDefaultTimeout?: boolean;
   /** How long new nodes must serve without a fault before they replace others. */
   readonly watchMs: number;
   readonly isRollback: boolean;
@@ -53,7 +55,7 @@ export interface DeployContext extends Cluster, Session {
 
 /** The command-line options that control a rollout. Times are in seconds. */
 export interface RolloutOptions {
-  readonly 'ready-limit'?: number;
+  readonly 'ready-limit'?: number | undefined;
   readonly watch?: number;
   readonly 'renew-anon-volumes'?: boolean;
   readonly 'skip-backup'?: boolean;
@@ -82,6 +84,7 @@ export function createContext<Driver>(
     lockServer,
     secrets: new Map(),
     readyTimeoutMs: readyLimit * 1000,
+    hasDefaultTimeout: options['ready-limit'] === undefined,
     watchMs: watch * 1000,
     isRollback: false,
     renewsVolumes: options['renew-anon-volumes'] === true,

@@ -1,3 +1,4 @@
+import { posix } from 'node:path';
 import {
   CliError,
   copyVolume,
@@ -10,6 +11,7 @@ import {
   nameHolderName,
   variablesOf,
 } from '@rollcall/deploy';
+import type { ContainerFiles } from '@rollcall/deploy/internal';
 import { portHolderOptions } from '../../../packages/drivers/src/docker/balancer-ports.ts';
 import { gatewayPartOptions } from '../../../packages/drivers/src/docker/gateway-options.ts';
 import { appliedFile, createPart, loadTables, storedTable } from './memory-gateway.ts';
@@ -38,6 +40,7 @@ export function memoryEngine(host: MemoryHost, nodes: MemoryNodes, link: Link): 
     ...linked<Engine>(link, imageEffects(host)),
     volumes: linked(link, volumeEffects(host)),
     hostFiles: linked(link, hostFileEffects(host)),
+    files: linked<ContainerFiles>(link, containerFileEffects(host)),
     host: 'memory://host',
     isLocal: false,
     exec: (id, command) => link.call(execName(command), () => nodes.exec(id, command)),
@@ -197,9 +200,16 @@ function keepImage({ images }: MemoryHost, cluster: string, { imageId }: Desired
 function volumeEffects(host: MemoryHost): Effects<Engine['volumes']> {
   return {
     exists: (name) => host.volumes.has(name),
-    // No volume has labels here.
-    list: () => [],
-    ensure: ({ name }) => host.writeVolume(name, {}),
+    list: (filter) =>
+      [...host.volumeLabels]
+        .filter(([, labels]) =>
+          Object.entries(labels).some(([key, value]) => [key, `${key}=${value}`].includes(filter)),
+        )
+        .map(([name, labels]) => ({ name, labels })),
+    ensure({ name, labels = {} }) {
+      if (!host.volumes.has(name)) host.volumeLabels.set(name, labels);
+      host.writeVolume(name, {});
+    },
     readFiles: (name) => new Map(Object.entries(host.volumes.get(name) ?? {})),
     writeFiles: (name, files) => host.writeVolume(name, Object.fromEntries(files)),
     discard: (name) => void host.removeVolume(name),
@@ -210,11 +220,39 @@ function volumeEffects(host: MemoryHost): Effects<Engine['volumes']> {
 function hostFileEffects(host: MemoryHost): Effects<Engine['hostFiles']> {
   return {
     exists: () => true,
-    hasData: () => true,
+    hasData: (source) => Object.values(host.volumes.get(source) ?? {}).some(Boolean),
     create: () => undefined,
     upload: (_, { volume }) => host.writeVolume(volume, {}),
     copies: (cluster) =>
       [...host.volumes.keys()].filter((name) => name.startsWith(copyVolume(cluster, '', false))),
     writtenFile: () => undefined,
+  };
+}
+
+/** Every file is new, in a directory that is new too. */
+function containerFileEffects(host: MemoryHost): Effects<ContainerFiles> {
+  const filesOf = (id: string) => host.find(id)?.files ?? {};
+  return {
+    changes: (id) =>
+      new Map(
+        Object.keys(filesOf(id)).flatMap((path) => [
+          [path, true],
+          [posix.dirname(path), true],
+        ]),
+      ),
+    writtenBytes: (id) => Object.values(filesOf(id)).join('').length,
+    stat: (id, path) => ({ size: filesOf(id)[path]?.length ?? 0, modifiedAt: host.now }),
+    head: (id, path) => Buffer.from(filesOf(id)[path] ?? ''),
+    copy({ from, into, paths }) {
+      const files = 'volume' in from ? (host.volumes.get(from.volume) ?? {}) : host.get(from.container).files;
+      for (const [source, target] of paths) {
+        const inside = Object.entries(files).filter(
+          ([path]) => !posix.relative(source, path).startsWith('..'),
+        );
+        for (const [path, text] of inside)
+          host.writeVolume(into, { [posix.join(target, posix.relative(source, path))]: text });
+      }
+      return true;
+    },
   };
 }

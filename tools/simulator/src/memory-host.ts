@@ -49,6 +49,7 @@ const ONE_OFF_MS = 100;
 export class MemoryHost {
   readonly containers: Map<string, MemoryContainer>;
   readonly volumes: Map<string, Files>;
+  readonly volumeLabels: Map<string, Environment>;
   /** The labels of each network. */
   readonly networks: Map<string, Environment>;
   readonly images: MemoryImages;
@@ -59,6 +60,7 @@ export class MemoryHost {
   constructor(original?: MemoryHost) {
     this.containers = new Map(original?.containers);
     this.volumes = new Map(original?.volumes);
+    this.volumeLabels = new Map(original?.volumeLabels);
     this.networks = new Map(original?.networks);
     this.images = new MemoryImages((id) => this.all.some(({ imageId }) => imageId === id), original?.images);
     this.now = original?.now ?? 0;
@@ -194,7 +196,13 @@ export class MemoryHost {
     if (this.all.some(({ runtimeVolumes = {} }) => Object.values(runtimeVolumes).includes(name)))
       return false;
     this.volumes.delete(name);
+    this.volumeLabels.delete(name);
     return true;
+  }
+
+  /** `docker container prune` */
+  pruneContainers(): void {
+    for (const { id } of this.all.filter((each) => !isActive(each))) this.containers.delete(id);
   }
 
   /** Cuts the power, and boots again. */

@@ -1,4 +1,5 @@
 /** Runs commands on a host in memory, and injects faults into their engine calls. */
+import type { Environment } from '@rollcall/deploy';
 import { CliError, LOCK_LABEL, lockName } from '@rollcall/deploy';
 import { type App, addImages, addOwnImages, CLUSTER, newHost } from './apps.ts';
 import { runLine } from './entry.ts';
@@ -53,7 +54,8 @@ export interface EngineCall {
 }
 
 /** The invariants are checked after all other calls. */
-const READS = /^(containers|life|health|exec|creation|networks?|exists|finishedImage|image\w+|read\w+)$/;
+const READS =
+  /^(containers|life|health|exec|creation|networks?|exists|list|changes|stat|head|hasData|finishedImage|image\w+|read\w+)$/;
 const LATENCY_MS = 50;
 const PAUSE_MS = 1_000;
 /** Linux gives no process an ID above 2^22. */
@@ -135,9 +137,14 @@ export class Simulation {
 
   /** Earlier commands have exited, which spares the next one the wait for their heartbeat. */
   #endLockHolders(): void {
+    const exited = (labels: Environment) => labels[LOCK_LABEL]?.replace(/"pid":\d+/, `"pid":${NO_PROCESS}`);
     for (const { id, labels } of this.host.all) {
-      const holder = labels[LOCK_LABEL]?.replace(/"pid":\d+/, `"pid":${NO_PROCESS}`);
+      const holder = exited(labels);
       if (holder) this.host.update(id, { labels: { [LOCK_LABEL]: holder } });
+    }
+    for (const [name, labels] of this.host.volumeLabels) {
+      const holder = exited(labels);
+      if (holder) this.host.volumeLabels.set(name, { ...labels, [LOCK_LABEL]: holder });
     }
   }
 

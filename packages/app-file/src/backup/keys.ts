@@ -2,7 +2,7 @@
 import { posix } from 'node:path';
 import * as v from 'valibot';
 import { scheduleKeys } from '../file/schedule.ts';
-import { integer, isMapping, mapping, scalar, text, texts, variables } from '../file/values.ts';
+import { boolean, integer, isMapping, mapping, scalar, text, texts, variables } from '../file/values.ts';
 
 /** The name under which the balancers' certificates are listed among the services. */
 export const CERTIFICATES = 'certificates';
@@ -83,6 +83,10 @@ export const backupKeys = mapping(
     'known-hosts': text,
     ca: text,
     ...scheduleKeys,
+    'before-deploy': boolean,
+    'restore-test': scalar('must be daily, weekly, monthly or never', (word) =>
+      (['daily', 'weekly', 'monthly', 'never'] as const).find((each) => each === word.trim().toLowerCase()),
+    ),
     keep: v.lazy((value) => (isMapping(value) ? counts : all)),
     services: v.pipe(
       v.custom(isMapping, 'must be a mapping, such as { db: postgres }'),

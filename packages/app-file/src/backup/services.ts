@@ -48,13 +48,21 @@ export async function backupServices(
     timezone,
     timeout: timeoutSeconds = DEFAULT_TIMEOUT_SECONDS,
     keep = DEFAULT_KEEP,
+    'restore-test': restoreTest,
   } = keys;
   const repository = await readRepository(keys, project);
   const env = scheduleVariables({ cron, timezone, timeoutSeconds, graceSeconds: GRACE_SECONDS });
   const base = repositorySpec({ env, ...repositoryRoute(repository) });
   const builtIn = (backup: BackupEntry, source: Source, target: Spec): BuiltIn => {
     const own = { ...base, service: builtInName(`backup-${backup.service}`, taken), backup };
-    const config = { app: app.name, service: backup.service, repository, keep: withoutEmpty(keep), source };
+    const config = {
+      app: app.name,
+      service: backup.service,
+      repository,
+      keep: withoutEmpty(keep),
+      source,
+      ...(restoreTest && { restoreTest }),
+    };
     return { spec: backupSpec(own, target, specs, app.name), files: configFile(config) };
   };
   const services = Object.entries(keys.services ?? {}).flatMap(([service, entry]) => {

@@ -2,6 +2,7 @@
 
 import {
   CliError,
+  closest,
   type Environment,
   graceVariables,
   jobVariables,
@@ -14,6 +15,7 @@ import type * as v from 'valibot';
 import type { AppService } from './app.ts';
 import { extraSettings, plainSettings, runSettings } from './container-settings.ts';
 import {
+  containerKeys,
   EXTENSION,
   extensionOf,
   misspelledExtensions,
@@ -33,6 +35,7 @@ import { type Problem, parseValidKeys } from './problems.ts';
 import { resolveReferences } from './references.ts';
 import { jobEnvironment } from './schedule.ts';
 import { fileSources } from './secret-files.ts';
+import { mappingAt } from './values.ts';
 
 /** Records a problem with a key of the service. */
 type Reject = (key: string, reason: string) => void;
@@ -63,14 +66,19 @@ export function compileService(name: string, project: ProjectKeys, isJob: boolea
   const given = extensionOf(definition);
   if (!runsAsNodes(definition)) {
     const keys = parse(plainKeys, definition, at);
+    // It may inherit the keys of nodes, which do not apply.
+    const applying = Object.entries(mappingAt(given)).filter(([key]) =>
+      closest(key.toLowerCase(), Object.keys(containerKeys)),
+    );
+    const own = parse(serviceExtension, Object.fromEntries(applying), [...at, EXTENSION]);
     return {
-      service: keys && plainService(common(name, keys, project, reject), keys, isJob, reject),
+      service: keys && plainService(common(name, keys, own, project, reject), keys, isJob, reject),
       problems,
     };
   }
   if (isJob) reject(EXTENSION, 'is not allowed in a job that must complete: remove it');
   const [keys, own] = [parse(nodeKeys, definition, at), parse(serviceExtension, given, [...at, EXTENSION])];
-  const base = keys && common(name, keys, project, reject);
+  const base = keys && common(name, keys, own, project, reject);
   // An invalid schedule is missing from `own`, and has been reported.
   if (base && own && !problems.some(({ path }) => path.at(-1) === 'schedule'))
     checkSchedule(base, own, reject);
@@ -86,7 +94,13 @@ export function nameProblem(name: string, isNode: boolean): string | undefined {
     : 'must start with a letter or a digit, and have at most 60 characters';
 }
 
-function common(service: string, keys: CommonKeys, project: ProjectKeys, reject: Reject): AppService {
+function common(
+  service: string,
+  keys: CommonKeys,
+  own: ServiceExtension | undefined,
+  project: ProjectKeys,
+  reject: Reject,
+): AppService {
   const { environment = {}, depends_on: dependencies = {}, pull_policy: policy } = keys;
   // A variable without a value is one that the shell does not have.
   const env = Object.fromEntries(
@@ -96,6 +110,12 @@ function common(service: string, keys: CommonKeys, project: ProjectKeys, reject:
     reject('labels', `has ${label}, but labels that start with "rollcall." are reserved`);
   }
   const settings = checkedRunSettings(keys, project, reject);
+  const { 'ready-timeout': readyTimeout, disposable = [] } = own ?? {};
+  const extras = {
+    ...extraSettings(keys, project),
+    ...(readyTimeout && { readyTimeout }),
+    ...(disposable.length > 0 && { disposable }),
+  };
   return {
     service,
     role: 'plain',
@@ -117,7 +137,7 @@ function common(service: string, keys: CommonKeys, project: ProjectKeys, reject:
       platform: keys.platform,
       pull: policy === 'always' || policy === 'never' ? policy : 'missing',
     },
-    spec: { env, service, isFromFile: true, ...settings, extras: extraSettings(keys, project) },
+    spec: { env, service, isFromFile: true, ...settings, extras },
     settings: [],
     files: fileSources(keys, project),
   };

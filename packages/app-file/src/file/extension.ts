@@ -3,6 +3,7 @@
 import {
   checkVariable,
   closest,
+  mountPath,
   NO_PORT,
   namesRegistry,
   parseAddress,
@@ -186,8 +187,28 @@ const settings = v.pipe(
   ),
 );
 
+const containerPath = scalar('must be an absolute path in the container, such as /app/cache', (path) =>
+  /^\/[^*]*$/.test(path.trim()) ? mountPath(path.trim()) : undefined,
+);
+
+/** The keys that also apply with `plain: true`. */
+export const containerKeys = {
+  /** In seconds. */
+  'ready-timeout': scheduleKeys.timeout,
+  disposable: v.lazy((value) => (Array.isArray(value) ? v.array(containerPath) : asList(containerPath))),
+};
+
 export const serviceExtension = mapping(
-  { route, port: appPort, check, 'before-deploy': command, set: settings, plain: boolean, ...scheduleKeys },
+  {
+    route,
+    port: appPort,
+    check,
+    'before-deploy': command,
+    set: settings,
+    plain: boolean,
+    ...containerKeys,
+    ...scheduleKeys,
+  },
   true,
 );
 

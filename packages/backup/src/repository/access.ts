@@ -1,8 +1,6 @@
 /** Gives restic its credentials in variables and private files, never in arguments. */
-import { chmod, rm } from 'node:fs/promises';
-import { basename } from 'node:path';
-import { writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { chmod, rm, writeFile } from 'node:fs/promises';
+import { basename, join } from 'node:path';
 import { rootCertificates } from 'node:tls';
 import { REPOSITORY_DIRECTORY, type RepositoryConfig, STATE_DIRECTORY } from '../config.ts';
 import { BackupError } from '../errors.ts';

@@ -12,9 +12,12 @@ const EXIT_CODES: Record<number, BackupErrorCode> = {
 
 const PATTERNS: readonly (readonly [BackupErrorCode, RegExp])[] = [
   ['NO_SPACE', /no space left|quota exceeded|insufficient storage|minimum free drive/i],
-  ['DAMAGED', /repository contains errors|<data\/\w+>.* (does not exist|no such file)|not found in (repository|index)/],
-  ['NO_REPOSITORY', /bucket does not exist/i],
   ['KEY_MISMATCH', /config or key \w+ is damaged/],
+  [
+    'DAMAGED',
+    /repository contains errors|<data\/\w+>.* (does not exist|no such file)|ciphertext verification failed|invalid data returned|not found in (repository|index)/,
+  ],
+  ['NO_REPOSITORY', /bucket does not exist/i],
   ['UNTRUSTED', /x509: |host key verification failed/i],
   [
     'ACCESS_DENIED',

@@ -11,12 +11,17 @@ type Reader = Pick<Target, 'restic' | 'lockWaitMs'>;
  *
  * @param subset the packs to read as well, as for `restic check --read-data-subset`
  */
-export async function findDamage({ restic, lockWaitMs }: Reader, subset?: string): Promise<BackupError | undefined> {
+export async function findDamage(
+  { restic, lockWaitMs }: Reader,
+  subset?: string,
+): Promise<BackupError | undefined> {
   const check = () =>
-    restic.run(['check', '--no-lock', '--with-cache', ...(subset ? [`--read-data-subset=${subset}`] : [])]).then(
-      () => undefined,
-      (error: unknown) => (error instanceof ResticError ? error : Promise.reject(error)),
-    );
+    restic
+      .run(['check', '--no-lock', '--with-cache', ...(subset ? [`--read-data-subset=${subset}`] : [])])
+      .then(
+        () => undefined,
+        (error: unknown) => (error instanceof ResticError ? error : Promise.reject(error)),
+      );
   // Another client's retention removes files during a check, so only a finding that is seen twice counts.
   let previous: ResticError | undefined;
   for (let checks = 1; ; checks++) {

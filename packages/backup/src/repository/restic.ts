@@ -1,13 +1,13 @@
-import { readFile } from 'node:fs/promises';
-import { hostname } from 'node:os';
-import { CONFINE } from '../program.ts';
-import { LOCK_NOTICE } from '../results.ts';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { readFile } from 'node:fs/promises';
+import { hostname } from 'node:os';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { BackupError, type BackupErrorCode, hasCode } from '../errors.ts';
+import { CONFINE } from '../program.ts';
+import { LOCK_NOTICE } from '../results.ts';
 import type { Access } from './access.ts';
 import { diagnose, readLine } from './diagnosis.ts';
 
@@ -71,7 +71,9 @@ export class Restic {
   /** A restore needs chmod for the files that it writes. */
   #commandLine(args: readonly string[]): [program: string, args: string[]] {
     const all = [...this.#access.args, ...args];
-    return this.#access.lacksChmod && !args.includes('restore') ? [CONFINE, ['no-chmod', 'restic', ...all]] : ['restic', all];
+    return this.#access.lacksChmod && !args.includes('restore')
+      ? [CONFINE, ['no-chmod', 'restic', ...all]]
+      : ['restic', all];
   }
 
   async run(
@@ -156,7 +158,8 @@ export class Restic {
    * cannot remove a single lock, but no other exists alongside an exclusive one.
    */
   async #removeStaleLocks(conflict: string): Promise<void> {
-    const [, isExclusive, pid, host = 'another client'] = /locked (exclusively )?by PID (\d+) on ([\w.-]+)/.exec(conflict) ?? [];
+    const [, isExclusive, pid, host = 'another client'] =
+      /locked (exclusively )?by PID (\d+) on ([\w.-]+)/.exec(conflict) ?? [];
     const isOwn = host === hostname();
     const isDead = isOwn && (await readFile(`/proc/${pid}/comm`, 'utf8').catch(() => '')) !== 'restic\n';
     if (!isOwn) console.error(`${LOCK_NOTICE}${host}`);

@@ -1,11 +1,12 @@
 /** Removes the snapshots that a new one makes unnecessary: those of the same app, service, lineage and reason. */
-import { filesTag, type StoredSnapshot } from './snapshots.ts';
+
 import * as v from 'valibot';
 import type { BackupConfig, Keep } from '../config.ts';
 import { BackupError, hasCode } from '../errors.ts';
 import type { Snapshot } from '../results.ts';
 import { diagnose } from './diagnosis.ts';
 import type { Restic } from './restic.ts';
+import { filesTag, type StoredSnapshot } from './snapshots.ts';
 
 /** A second manual backup must not replace that of the morning. */
 const KEPT_UNSCHEDULED = 10;
@@ -68,9 +69,19 @@ async function expired(restic: Restic, app: string, policy: Keep, saved: Snapsho
 }
 
 /** The snapshots of a database's other volumes whose dump expires, or has failed. @param dumps newest first */
-async function unusedFiles(restic: Restic, app: string, dumps: readonly [StoredSnapshot, ...StoredSnapshot[]], expiring: readonly string[]): Promise<string[]> {
+async function unusedFiles(
+  restic: Restic,
+  app: string,
+  dumps: readonly [StoredSnapshot, ...StoredSnapshot[]],
+  expiring: readonly string[],
+): Promise<string[]> {
   if (!dumps.some(({ files }) => files)) return [];
-  const { stdout } = await restic.run(['snapshots', '--no-lock', `--host=${app}`, `--tag=${filesTag(dumps[0])}`]);
+  const { stdout } = await restic.run([
+    'snapshots',
+    '--no-lock',
+    `--host=${app}`,
+    `--tag=${filesTag(dumps[0])}`,
+  ]);
   const used = dumps.filter(({ id }) => !expiring.includes(id)).map(({ files }) => files);
   const all = v.parse(v.array(v.object({ id: v.string() })), JSON.parse(stdout));
   return all.map(({ id }) => id).filter((id) => !used.includes(id));

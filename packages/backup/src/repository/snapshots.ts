@@ -15,14 +15,18 @@ export type StoredSnapshot = Snapshot & {
   /** The ID of the snapshot with a database's other volumes. */
   readonly files?: string;
 };
-type Description = Pick<StoredSnapshot, 'service' | 'kind' | 'reason' | 'lineage' | 'origin' | 'content' | 'files'>;
+type Description = Pick<
+  StoredSnapshot,
+  'service' | 'kind' | 'reason' | 'lineage' | 'origin' | 'content' | 'files'
+>;
 
 export function tagsOf({ service, ...others }: Description): string[] {
   return [service, ...Object.entries(others).map((entry) => entry.join('=')), `service=${service}`];
 }
 
 /** The only tag of a snapshot with a database's other volumes. It is not listed, and lasts as long as its dump. */
-export const filesTag = ({ service, lineage }: Pick<Snapshot, 'service' | 'lineage'>) => `files-of=${service}/${lineage}`;
+export const filesTag = ({ service, lineage }: Pick<Snapshot, 'service' | 'lineage'>) =>
+  `files-of=${service}/${lineage}`;
 
 /** The tag of an empty snapshot that marks another as incomplete. */
 export const markerTag = (id: string) => `incomplete=${id}`;
@@ -84,7 +88,11 @@ export async function listSnapshots(
   return parseSnapshots(stdout);
 }
 
-export function findSnapshot<Each extends Snapshot>(snapshots: readonly Each[], service: string, id: string): Each {
+export function findSnapshot<Each extends Snapshot>(
+  snapshots: readonly Each[],
+  service: string,
+  id: string,
+): Each {
   const found = snapshots.find((each) => each.service === service && each.id === id);
   if (!found) throw new BackupError('NO_SNAPSHOT', `${service} has no snapshot ${id}`);
   return found;

@@ -31,7 +31,12 @@ const POLL_MS = 500;
  * @returns whether an earlier failure remains
  * @throws BackupError one of `RECORDED_ERRORS`
  */
-export async function testIfDue(target: Target, config: BackupConfig, snapshot: StoredSnapshot, outer: AbortSignal): Promise<boolean> {
+export async function testIfDue(
+  target: Target,
+  config: BackupConfig,
+  snapshot: StoredSnapshot,
+  outer: AbortSignal,
+): Promise<boolean> {
   const { restoreTest = 'weekly' } = config;
   const { passed: { at = 0, count = 0 } = {}, failure } = await readRecord();
   if (restoreTest === 'never') {
@@ -45,7 +50,10 @@ export async function testIfDue(target: Target, config: BackupConfig, snapshot: 
 
   const stopping = new AbortController();
   const signal = AbortSignal.any([outer, stopping.signal]);
-  const yielding = setInterval(() => isScheduled && isAwaited() && stopping.abort(new BackupError('INTERRUPTED')), POLL_MS);
+  const yielding = setInterval(
+    () => isScheduled && isAwaited() && stopping.abort(new BackupError('INTERRUPTED')),
+    POLL_MS,
+  );
   try {
     const reader = { ...target, restic: target.restic.with(signal) };
     const damage = await findDamage(reader, `${(count % PARTS) + 1}/${PARTS}`);
@@ -67,7 +75,13 @@ export async function testIfDue(target: Target, config: BackupConfig, snapshot: 
 }
 
 /** A custom restore command does not run, because nothing keeps it from the live data. @returns what was restored */
-async function restore(reader: Target, config: BackupConfig, { id, bytes }: StoredSnapshot, stopping: AbortController, signal: AbortSignal): Promise<string> {
+async function restore(
+  reader: Target,
+  config: BackupConfig,
+  { id, bytes }: StoredSnapshot,
+  stopping: AbortController,
+  signal: AbortSignal,
+): Promise<string> {
   const { source } = config;
   if (!('host' in source)) {
     if (bytes > READ_BACK_BYTES) return 'only a sample was read';

@@ -21,7 +21,12 @@ interface Recipe {
 }
 
 /** @returns a description of what was loaded */
-export async function loadIntoScratch(source: Extract<Source, Address>, dump: string, directory: string, outer: AbortSignal): Promise<string> {
+export async function loadIntoScratch(
+  source: Extract<Source, Address>,
+  dump: string,
+  directory: string,
+  outer: AbortSignal,
+): Promise<string> {
   const over = new AbortController();
   const options = { signal: AbortSignal.any([outer, over.signal]), failure: 'LOAD_FAILED' } as const;
   const { initialize, serve, client } = await { postgres, mysql }[source.kind](source, directory, options);
@@ -55,21 +60,35 @@ async function postgres(address: Address, directory: string, options: ProgramOpt
     WHERE name IN ('shared_preload_libraries', 'max_locks_per_transaction', 'max_connections', 'dynamic_library_path')
     OR name ~ '[.](database|database_name|dbname|license|getkey_script)$'`);
   // An entrypoint may generate them. The load reports one that is still missing.
-  for (const locale of await live.query('SELECT datcollate FROM pg_database UNION SELECT datctype FROM pg_database')) {
+  for (const locale of await live.query(
+    'SELECT datcollate FROM pg_database UNION SELECT datctype FROM pg_database',
+  )) {
     const [, language] = /^([a-z]+_[A-Z]+)\.utf-?8$/i.exec(locale) ?? [];
-    if (language) await run(['localedef', '-i', language, '-f', 'UTF-8', locale], options).catch(() => undefined);
+    if (language)
+      await run(['localedef', '-i', language, '-f', 'UTF-8', locale], options).catch(() => undefined);
   }
   const port = 5432;
   const settings = [
     ...inherited,
-    ...['listen_addresses=', `port=${port}`, `unix_socket_directories=${directory}`, 'max_logical_replication_workers=0'],
+    ...[
+      'listen_addresses=',
+      `port=${port}`,
+      `unix_socket_directories=${directory}`,
+      'max_logical_replication_workers=0',
+    ],
     ...['shared_buffers=32MB', 'max_wal_size=128MB', 'fsync=off', 'full_page_writes=off', 'autovacuum=off'],
     // A killed server would leave its segments in /dev/shm.
     ...['dynamic_shared_memory_type=mmap', 'log_min_messages=fatal'],
   ];
   const data = ['-D', `${directory}/data`];
   return {
-    initialize: [`${programs}/initdb`, ...data, '-U', live.user, ...'-N -A trust -E UTF8 --no-locale'.split(' ')],
+    initialize: [
+      `${programs}/initdb`,
+      ...data,
+      '-U',
+      live.user,
+      ...'-N -A trust -E UTF8 --no-locale'.split(' '),
+    ],
     serve: [`${programs}/postgres`, ...data, ...settings.flatMap((each) => ['-c', each])],
     client: new Postgres({ host: directory, port }, { ...options, isOffline: true }),
   };
@@ -84,13 +103,26 @@ async function mysql(address: Address, directory: string, options: ProgramOption
     WHERE plugin_library IS NOT NULL AND plugin_status = 'ACTIVE' AND plugin_type IN ('STORAGE ENGINE', 'AUTHENTICATION', 'FTPARSER')`);
   const socket = `${directory}/socket`;
   const common = [
-    ...['--no-defaults', `--datadir=${directory}/data`, `--tmpdir=${directory}`, '--innodb-buffer-pool-size=64M'],
+    ...[
+      '--no-defaults',
+      `--datadir=${directory}/data`,
+      `--tmpdir=${directory}`,
+      '--innodb-buffer-pool-size=64M',
+    ],
     ...inherited.map((row) => `--${row.replace('\t', '=')}`),
   ];
-  const [server, installer] = isInstalled('mariadbd') ? ['mariadbd', 'mariadb-install-db'] : ['mysqld', 'mysql_install_db'];
+  const [server, installer] = isInstalled('mariadbd')
+    ? ['mariadbd', 'mariadb-install-db']
+    : ['mysqld', 'mysql_install_db'];
   return {
     initialize: live.isMariadb
-      ? [installer, ...common, '--skip-name-resolve', '--skip-test-db', '--auth-root-authentication-method=normal']
+      ? [
+          installer,
+          ...common,
+          '--skip-name-resolve',
+          '--skip-test-db',
+          '--auth-root-authentication-method=normal',
+        ]
       : [server, ...common, '--initialize-insecure'],
     serve: [
       ...[server, ...common, `--socket=${socket}`, `--pid-file=${directory}/pid`],

@@ -1,8 +1,9 @@
 /** A service with the user's commands: one writes a dump to stdout, and the other reads it from stdin. */
-import type { Dump, Loaded } from './database.ts';
+
 import { readFile } from 'node:fs/promises';
 import type { Source } from '../config.ts';
 import { BUSYBOX, type Chunks, isInstalled, type ProgramOptions, run, stream } from '../program.ts';
+import type { Dump, Loaded } from './database.ts';
 import { type Database, type Survey, waitUntil } from './database.ts';
 
 /** The service may have no port at all. */

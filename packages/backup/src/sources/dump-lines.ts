@@ -3,7 +3,10 @@
  *
  * @param rewrite gets each line with its line ending
  */
-export async function* rewriteLines(dump: AsyncIterable<Buffer>, rewrite: (line: string) => string): AsyncGenerator<Buffer> {
+export async function* rewriteLines(
+  dump: AsyncIterable<Buffer>,
+  rewrite: (line: string) => string,
+): AsyncGenerator<Buffer> {
   let begun = '';
   let isPassing = false;
   for await (const chunk of dump) {

@@ -25,7 +25,14 @@ export interface Routine {
 
 export async function listRoutines(server: Server): Promise<Routine[]> {
   const rows = await server.rows(
-    ['routine_schema', 'CONCAT(routine_type)', 'routine_name', "IFNULL(dtd_identifier, '')", "LEFT(IFNULL(routine_definition, ''), 1)", 'routine_comment'],
+    [
+      'routine_schema',
+      'CONCAT(routine_type)',
+      'routine_name',
+      "IFNULL(dtd_identifier, '')",
+      "LEFT(IFNULL(routine_definition, ''), 1)",
+      'routine_comment',
+    ],
     "information_schema.routines WHERE routine_schema NOT IN ('mysql', 'sys') ORDER BY 1, 2, 3",
   );
   return rows.map(([database = '', type, name = '', returns = '', body, comment]) => ({
@@ -38,7 +45,10 @@ export async function listRoutines(server: Server): Promise<Routine[]> {
 }
 
 /** Returns a script that creates or replaces a routine, or its placeholder. */
-export async function routineScript(server: Server, { database, title, returns, isReadable }: Routine): Promise<string> {
+export async function routineScript(
+  server: Server,
+  { database, title, returns, isReadable }: Routine,
+): Promise<string> {
   const failure = `SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = '${PLACEHOLDER}';`;
   const placeholder = `CREATE ${title}() ${returns && `RETURNS ${returns}`} NO SQL COMMENT '${PLACEHOLDER}'
     BEGIN ${failure} ${returns && 'RETURN NULL;'} END`;

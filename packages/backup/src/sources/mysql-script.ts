@@ -18,7 +18,11 @@ interface Receiver {
 }
 
 /** @param plugins the server's authentication plugins */
-export function adaptAccounts(dump: AsyncIterable<Buffer>, plugins: readonly string[], receiver: Receiver): AsyncGenerator<Buffer> {
+export function adaptAccounts(
+  dump: AsyncIterable<Buffer>,
+  plugins: readonly string[],
+  receiver: Receiver,
+): AsyncGenerator<Buffer> {
   const decoded = (text: string) => Buffer.from(text, 'latin1').toString();
   let isInAccounts = true;
   let isInGrants = false;
@@ -43,7 +47,10 @@ export function adaptAccounts(dump: AsyncIterable<Buffer>, plugins: readonly str
 function byColumn(grant: string): string[] {
   const [, privileges = '', rest] = /^GRANT ((?:`[^`]*`|[^`])+?) ON (.+)$/.exec(grant) ?? [];
   if (!privileges.includes('(`')) return [grant];
-  return [...privileges.matchAll(/([A-Z]+(?: [A-Z]+)*)(?: \(((?:`[^`]*`|, )+)\))?/g)].flatMap(([, privilege, columns]) =>
-    (columns?.match(/(?:`[^`]*`)+/g) ?? ['']).map((column) => `GRANT ${privilege}${column && ` (${column})`} ON ${rest}`),
+  return [...privileges.matchAll(/([A-Z]+(?: [A-Z]+)*)(?: \(((?:`[^`]*`|, )+)\))?/g)].flatMap(
+    ([, privilege, columns]) =>
+      (columns?.match(/(?:`[^`]*`)+/g) ?? ['']).map(
+        (column) => `GRANT ${privilege}${column && ` (${column})`} ON ${rest}`,
+      ),
   );
 }

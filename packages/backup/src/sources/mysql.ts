@@ -1,7 +1,5 @@
 /** The databases and accounts of a MySQL or MariaDB server, as one SQL script. */
-import { type Dump, type Loaded, Omissions } from './database.ts';
-import { listRoutines, routineScript } from './mysql-routines.ts';
-import { adaptAccounts, isGrantOnObject, quoted } from './mysql-script.ts';
+
 import { BackupError } from '../errors.ts';
 import { type Chunks, isInstalled, lines, type ProgramOptions, run, stream } from '../program.ts';
 import {
@@ -9,13 +7,18 @@ import {
   contentOf,
   counted,
   type Database,
+  type Dump,
   describeTables,
   fromHex,
   imageVariable,
+  type Loaded,
+  Omissions,
   type Survey,
   type Table,
   waitUntil,
 } from './database.ts';
+import { listRoutines, routineScript } from './mysql-routines.ts';
+import { adaptAccounts, isGrantOnObject, quoted } from './mysql-script.ts';
 
 /** These belong to one installation: their layout changes between versions, and the image sets their passwords. */
 const SYSTEM_DATABASES = `('mysql', 'sys', 'information_schema', 'performance_schema', '#mysql50#lost+found')`;
@@ -76,9 +79,16 @@ export class Mysql implements Database {
     const tables = await this.#tables();
     const { length } = tables.filter(({ engine }) => /^(MyISAM|Aria)$/.test(engine));
     const warning = `The dump is consistent under writes only for InnoDB, and not for ${counted(length, 'MyISAM or Aria table')}.`;
-    const hidden = (await listRoutines(this)).filter(({ isReadable }) => !isReadable).map(({ title }) =>
-      `${title} is not saved, because the app's user cannot read it. A restore takes it from the init scripts.`);
-    return { content: contentOf(tables, variable('DATABASE')), warnings: [...(length > 0 ? [warning] : []), ...hidden] };
+    const hidden = (await listRoutines(this))
+      .filter(({ isReadable }) => !isReadable)
+      .map(
+        ({ title }) =>
+          `${title} is not saved, because the app's user cannot read it. A restore takes it from the init scripts.`,
+      );
+    return {
+      content: contentOf(tables, variable('DATABASE')),
+      warnings: [...(length > 0 ? [warning] : []), ...hidden],
+    };
   }
 
   /** A view needs the privileges of its definer, but a privilege on a table needs that table. */
@@ -94,7 +104,10 @@ export class Mysql implements Database {
       yield `${row.slice(routine.database.length + 1)};\n${await routineScript(this, routine)}`;
     }
     if (databases.length > 0)
-      yield* stream([...this.#dumper, dialect, `--routines=${Number(areReadable)}`, '--databases', '--', ...databases], this.#options);
+      yield* stream(
+        [...this.#dumper, dialect, `--routines=${Number(areReadable)}`, '--databases', '--', ...databases],
+        this.#options,
+      );
     yield script(accounts.filter(isGrantOnObject));
   }
 
@@ -103,17 +116,22 @@ export class Mysql implements Database {
     if (this.#isRoot) await this.query(LOAD_SETTINGS);
     const initial = new Map<string, string>();
     for (const routine of await listRoutines(this))
-      if (routine.isReadable && !routine.isPlaceholder) initial.set(routine.title, await routineScript(this, routine));
+      if (routine.isReadable && !routine.isPlaceholder)
+        initial.set(routine.title, await routineScript(this, routine));
     await this.query(script((await this.#databases()).map((name) => `DROP DATABASE ${quoted(name)}`)));
 
     const omissions = new Omissions();
     const grants: string[] = [];
-    const plugins = await this.query("SELECT plugin_name FROM information_schema.plugins WHERE plugin_status = 'ACTIVE'");
+    const plugins = await this.query(
+      "SELECT plugin_name FROM information_schema.plugins WHERE plugin_status = 'ACTIVE'",
+    );
     const input = adaptAccounts(dump(), plugins, {
       onGrant: (statement) => grants.push(statement),
       onLostPassword(account, plugin) {
         if (account.replace(/[`']/g, '') !== `${variable('USER')}@%`)
-          omissions.add(`the password of ${account}, because this server lacks ${plugin}; set one with ALTER USER`);
+          omissions.add(
+            `the password of ${account}, because this server lacks ${plugin}; set one with ALTER USER`,
+          );
       },
     });
     await this.#execute(input, omissions, isPartial ? SERVER_ERROR : undefined);
@@ -128,7 +146,12 @@ export class Mysql implements Database {
   }
 
   /** @param tolerated the errors that become omissions */
-  async #execute(input: Chunks | string, omissions: Omissions, tolerated: RegExp | undefined, prefix = ''): Promise<void> {
+  async #execute(
+    input: Chunks | string,
+    omissions: Omissions,
+    tolerated: RegExp | undefined,
+    prefix = '',
+  ): Promise<void> {
     let fatal: string | undefined;
     const onStderr = (line: string) => {
       if (tolerated?.test(line)) omissions.add(prefix + line.replace(/^.*?: /, ''));
@@ -136,14 +159,20 @@ export class Mysql implements Database {
     };
     // A binary log would double the size of the restored data.
     const unlogged = this.#isRoot ? ['--init-command=SET sql_log_bin = 0'] : [];
-    await run([...this.#client, ...unlogged, ...(tolerated ? ['--force'] : [])], { ...this.#options, input, onStderr });
+    await run([...this.#client, ...unlogged, ...(tolerated ? ['--force'] : [])], {
+      ...this.#options,
+      input,
+      onStderr,
+    });
     if (fatal) throw new BackupError(this.#options.failure, fatal);
   }
 
   /** The image's entrypoint creates these, and views need their definers. */
   async #createImageAccounts(): Promise<void> {
     const accounts = ['root', variable('USER') ?? 'root'].map((user) => `${quoted(user)}@'%'`);
-    await this.query(script(accounts.map((each) => `CREATE USER IF NOT EXISTS ${each}; GRANT ALL ON *.* TO ${each}`)));
+    await this.query(
+      script(accounts.map((each) => `CREATE USER IF NOT EXISTS ${each}; GRANT ALL ON *.* TO ${each}`)),
+    );
   }
 
   /** The app logs in with today's password, which may differ from that in the snapshot. */

@@ -21,7 +21,10 @@ const literal = (text: string) => `E'${text.replace(/['\\]/g, '$&$&')}'`;
 const block = (body: string) => `DO ${literal(`BEGIN ${body} END`)};\n`;
 const warning = (text: string) => `RAISE WARNING '${OMITTED}% (%)', ${literal(text)}, SQLERRM;`;
 
-export function adaptStatements(dump: AsyncIterable<Buffer>, { hasSearchPath, isPartial }: Adaptations): AsyncGenerator<Buffer> {
+export function adaptStatements(
+  dump: AsyncIterable<Buffer>,
+  { hasSearchPath, isPartial }: Adaptations,
+): AsyncGenerator<Buffer> {
   return rewriteStatements(dump, (statement) => {
     // The database's own path comes first. The app's role may have had any of the other schemas in its path.
     if (hasSearchPath && statement === EMPTY_PATH) return 'RESET search_path;\n';
@@ -46,7 +49,9 @@ export function adaptStatements(dump: AsyncIterable<Buffer>, { hasSearchPath, is
 function tableFor(statement: string): string {
   const [, table, schema, list = ''] = COPY.exec(statement) ?? [];
   if (!table) return '';
-  const columns = (list.match(new RegExp(NAME, 'g')) ?? []).map((column) => `ALTER TABLE ${table} ADD IF NOT EXISTS ${column} text;`);
+  const columns = (list.match(new RegExp(NAME, 'g')) ?? []).map(
+    (column) => `ALTER TABLE ${table} ADD IF NOT EXISTS ${column} text;`,
+  );
   return block(`BEGIN PERFORM ${list} FROM ${table} LIMIT 0; EXCEPTION WHEN OTHERS THEN
       CREATE SCHEMA IF NOT EXISTS ${schema}; CREATE TABLE IF NOT EXISTS ${table} (); ${columns.join(' ')}
       ${warning(`the definition of ${table}, whose rows are loaded as text`)} END;
@@ -54,7 +59,10 @@ function tableFor(statement: string): string {
 }
 
 /** Passes each line of SQL to `rewrite`, together with the lines over which its quoted text continues. */
-export async function* rewriteStatements(dump: AsyncIterable<Buffer>, rewrite: (statement: string) => string): AsyncGenerator<Buffer> {
+export async function* rewriteStatements(
+  dump: AsyncIterable<Buffer>,
+  rewrite: (statement: string) => string,
+): AsyncGenerator<Buffer> {
   let begun = '';
   let quote: string | undefined;
   let isInRows = false;

@@ -1,19 +1,22 @@
 /** All databases and roles of a PostgreSQL server, as the SQL script of pg_dumpall. */
-import { type Dump, type Loaded, Omissions } from './database.ts';
-import { type Adaptations, adaptStatements, OMITTED } from './postgres-statements.ts';
+
 import { type Chunks, lines, type ProgramOptions, run, stream } from '../program.ts';
 import {
   type Address,
   contentOf,
   type Database,
+  type Dump,
   describeTables,
   fromHex,
   imageVariable,
+  type Loaded,
+  Omissions,
   type Survey,
   type Table,
   waitUntil,
 } from './database.ts';
 import { withExistingRoles, withForcedDrop } from './postgres-script.ts';
+import { type Adaptations, adaptStatements, OMITTED } from './postgres-statements.ts';
 
 const PSQL = ['psql', '--no-psqlrc', '--no-password', '--quiet', '-At', '--set=ON_ERROR_STOP=1'];
 const hex = (name: string) => `encode(convert_to(${name}, 'UTF8'), 'hex')`;
@@ -95,7 +98,10 @@ export class Postgres implements Database {
     }
     // A dump has no statistics, without which the app's first queries would be slow.
     for (const database of ['template1', ...(await this.#databases())])
-      await this.query(`SET statement_timeout = 0; ${FINISH_TIMESCALE}\n\\unset ON_ERROR_STOP\nANALYZE`, database);
+      await this.query(
+        `SET statement_timeout = 0; ${FINISH_TIMESCALE}\n\\unset ON_ERROR_STOP\nANALYZE`,
+        database,
+      );
     return { summary: describeTables(await this.#tables()), omitted };
   }
 
@@ -104,19 +110,30 @@ export class Postgres implements Database {
     const { hasSearchPath, isPartial } = adaptations;
     const canForce = Number(await this.query('SHOW server_version_num')) >= 130_000;
     await this.query(dropDatabases(canForce ? '(FORCE)' : ''));
-    const roles = await this.query('SELECT quote_ident(rolname) FROM pg_roles ORDER BY rolname <> session_user');
+    const roles = await this.query(
+      'SELECT quote_ident(rolname) FROM pg_roles ORDER BY rolname <> session_user',
+    );
     const omissions = new Omissions();
     let lacksName = false;
     const onStderr = (line: string) => {
       lacksName ||= UNDEFINED_NAME.test(line);
       // Severities may be translated. The classes 00 and 01 are notices and warnings.
-      const text = line.split(OMITTED)[1] ?? (isPartial && /^\S+ ?: +(?!0[01])[\dA-Z]{5}: (.*)/.exec(line)?.[1]);
+      const text =
+        line.split(OMITTED)[1] ?? (isPartial && /^\S+ ?: +(?!0[01])[\dA-Z]{5}: (.*)/.exec(line)?.[1]);
       if (text) omissions.add(text);
-      else if (isPartial && /^\S+ ?: +COPY /.test(line)) omissions.add(`the rows of ${/COPY ([^,]+)/.exec(line)?.[1]}`);
+      else if (isPartial && /^\S+ ?: +COPY /.test(line))
+        omissions.add(`the rows of ${/COPY ([^,]+)/.exec(line)?.[1]}`);
     };
-    const input = adaptStatements(withExistingRoles(canForce ? withForcedDrop(dump()) : dump(), roles), adaptations);
+    const input = adaptStatements(
+      withExistingRoles(canForce ? withForcedDrop(dump()) : dump(), roles),
+      adaptations,
+    );
     try {
-      await run([...PSQL, '--set=VERBOSITY=verbose', `--set=ON_ERROR_STOP=${!isPartial}`], { ...this.#options, input, onStderr });
+      await run([...PSQL, '--set=VERBOSITY=verbose', `--set=ON_ERROR_STOP=${!isPartial}`], {
+        ...this.#options,
+        input,
+        onStderr,
+      });
       return omissions.list();
     } catch (error) {
       if (lacksName && !hasSearchPath) return undefined;

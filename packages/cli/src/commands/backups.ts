@@ -7,7 +7,8 @@ import {
   requireBackedUp,
   runningBackups,
 } from '@rollcall/deploy';
-import { snapshotLine, snapshotsText } from '../output/snapshots-text.ts';
+import { readRestoreTests } from '@rollcall/deploy/internal';
+import { restoreTestsText, snapshotLine, snapshotsText } from '../output/snapshots-text.ts';
 import { openCluster } from './open-cluster.ts';
 import { clusterOptions, json, target } from './options/common-options.ts';
 import { list } from './options/options.ts';
@@ -18,7 +19,7 @@ export const backups = defineCommand({
   summary: 'List the snapshots in the backup repository',
   details: [
     "Lists the app's snapshots, newest first, including those of removed services. The size is that of the data " +
-      'before compression and deduplication.',
+      'before compression and deduplication. A second table shows when a restore last worked.',
     'The server reads the repository with the settings that were last deployed. If it has none, as a new server ' +
       'does, it uses those in the Compose file.',
   ],
@@ -48,10 +49,14 @@ export const backups = defineCommand({
     if (!exists) throw new BackupFailure('list', undefined, 'NO_REPOSITORY', '');
     const known = [...deployed.map(({ spec }) => spec.backup), ...snapshots].map(({ service }) => service);
     if (known.length > 0) requireBackedUp(services, known);
-    const selected = snapshots.filter(({ service }) => services.length === 0 || services.includes(service));
+    const isSelected = ({ service }: { service: string }) =>
+      services.length === 0 || services.includes(service);
+    const selected = snapshots.filter(isSelected);
     if (values.json) host.printJson(selected.map(snapshotLine));
     else if (selected.length > 0) host.print(snapshotsText(selected, Date.now()));
     else host.stderr.write(`the repository has no snapshots of ${services.join(', ') || found.name}\n`);
+    if (!values.json)
+      host.print(restoreTestsText((await readRestoreTests(found)).filter(isSelected), Date.now()));
   },
 });
 

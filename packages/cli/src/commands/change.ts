@@ -10,6 +10,7 @@ import {
   type Driver,
   type DriverContext,
   executeMonitored,
+  History,
   type Risk,
   type RolloutOptions,
   storageWarnings,
@@ -36,6 +37,7 @@ interface ChangeRequest extends Intent {
   readonly driver: Driver;
   /** The state from which `desired` was derived. */
   readonly cluster: Cluster;
+  /** By default, as the server has recorded it. */
   readonly isProtected?: boolean;
   /** The app files or the release. With a source, the plan is part of the result on stdout; otherwise it is progress. */
   readonly source?: string;
@@ -60,7 +62,7 @@ export async function change(
   options: ChangeOptions,
   host: CommandHost,
 ): Promise<{ readonly isChanged: boolean } | undefined> {
-  const { driver, cluster, source, images, isProtected = false } = request;
+  const { driver, cluster, source, images } = request;
   const { stdout, stderr, progress, deferredImages } = host;
   const context = { ...createContext(driver, cluster, host, options), ...request.overrides };
   const isResult = options['dry-run'] || source !== undefined;
@@ -75,6 +77,7 @@ export async function change(
   else progress.print(text);
 
   if (!options['dry-run']) {
+    const { isProtected = risks.length > 0 && (await History.read(cluster)).app.isProtected } = request;
     const guard = { cluster, isProtected, yes: options.yes === true };
     await confirm(risks, { ...guard, isInPlan: isResult }, host);
     const revised = await images?.deliver();
@@ -96,6 +99,6 @@ export async function change(
 
 async function assess({ desired, risks }: Intent, context: DriverContext) {
   const plan = await checkedPlan(desired, context);
-  const toOthers = plan.steps.flatMap((step) => step.risks ?? []);
-  return { plan, risks: [...((await risks?.(plan)) ?? []), ...toOthers] };
+  const ofSteps = plan.steps.flatMap((step) => step.risks ?? []);
+  return { plan, risks: [...((await risks?.(plan)) ?? []), ...ofSteps] };
 }

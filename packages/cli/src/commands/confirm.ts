@@ -48,6 +48,7 @@ export async function confirm(risks: readonly Risk[], guard: Guard, host: Prompt
     });
   }
   const isShown = isInPlan && host.stdout.isTTY;
+  const adviceOf = ({ advice = [] }: Risk) => (isInPlan ? [] : advice.map((line) => `    ${line}`));
   const terminal = yes ? undefined : terminalOf(host);
   if (terminal) {
     host.progress.print(isShown ? '' : risksText(risks, createPaint(host.stderr)));
@@ -57,12 +58,12 @@ export async function confirm(risks: readonly Risk[], guard: Guard, host: Prompt
     const reason = isProtected ? `${cluster.name} is protected, and ` : '';
     throw new CliError('NOT_CONFIRMED', `${reason}these steps need confirmation`, {
       advice: [
-        ...risks.map(({ text }) => `  ${text}`),
+        ...risks.flatMap((risk) => [`  ${risk.text}`, ...adviceOf(risk)]),
         'Nothing was changed. If you intend them, run the command on a terminal, or pass --yes.',
       ],
     });
   }
-  if (!isShown) for (const { text } of risks) host.progress.warn(`${text}.`);
+  if (!isShown) for (const risk of risks) host.progress.warn([`${risk.text}.`, ...adviceOf(risk)].join('\n'));
 }
 
 /** Some CI services allocate a terminal at which nobody can type. */

@@ -1,10 +1,13 @@
 import {
   balancerViews,
   CliError,
+  isNamedWorker,
+  msg,
   readBalancers,
   requireBalancer,
   requireCluster,
   serviceLines,
+  suggest,
 } from '@rollcall/deploy';
 import { change } from './change.ts';
 import { openCluster } from './open-cluster.ts';
@@ -17,6 +20,7 @@ export const maintenance = defineCommand({
   summary: 'Serve a maintenance page for a service',
   details: [
     'Clients receive status 503 while the nodes keep running, and you can still deploy or scale the service. ' +
+      'Workers and scheduled jobs keep running, and can still write to your data. ' +
       'Maintenance mode lasts until you run the command with --undo. To use a custom ' +
       'page, mount it with `rollcall up --balancer-volume ./pages:/etc/rollcall/pages:ro`.',
   ],
@@ -47,5 +51,13 @@ export const maintenance = defineCommand({
     const desired = { traffic: { maintenance: { service, isOn: !undo } } };
     if (!(await change({ driver, cluster: found, desired }, values, host))) return;
     host.stdout.write(undo ? `${service} is out of maintenance\n` : `${service} is in maintenance\n`);
+    const writers = found.containers.flatMap(
+      ({ spec, state }) =>
+        (state === 'running' && spec && !spec.isBuiltIn && isNamedWorker(spec) && spec.service) || [],
+    );
+    if (!undo && writers.length > 0)
+      host.progress.warn(
+        msg`workers and jobs keep running, and can still write: ${[...new Set(writers)].join(', ')}. To stop them too, see ${suggest('drain --help')}.`,
+      );
   },
 });

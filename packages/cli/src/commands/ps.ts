@@ -5,6 +5,7 @@ import {
   joinText,
   withAlerts,
 } from '@rollcall/deploy';
+import { readRestoreTests } from '@rollcall/deploy/internal';
 import { upgradeWarnings } from '@rollcall/drivers';
 import { overviewText } from '../output/overview-text.ts';
 import { createPaint } from '../output/text.ts';
@@ -34,13 +35,17 @@ export const ps = defineCommand({
     const { stdout, stderr, progress } = host;
     const orchestrator = await openCluster(values, host);
     const found = await orchestrator.read();
-    const [observed, monitor, ...warnings] = await Promise.all([
+    const [observed, monitor, restoreTests, ...warnings] = await Promise.all([
       orchestrator.status(found),
       askMonitor({}, found, host.clock),
+      readRestoreTests(found),
       clientAddressWarnings(found),
       upgradeWarnings(found, host),
     ]);
-    const overview = withAlerts(observed, monitor, found);
+    const overview = {
+      ...withAlerts(observed, monitor, found),
+      ...(restoreTests.length > 0 && { restoreTests }),
+    };
     const { machines, ...report } = overview;
     if (asJson) host.printJson({ ...report, swarm: machines });
     else if (overview.nodes.length > 0)

@@ -16,6 +16,7 @@ import { appIfValid, rejectOtherRepository } from './restore-settings.ts';
 type RecoverOptions = ClusterSelection &
   FileDeployOptions & {
     readonly services: readonly string[] | undefined;
+    readonly partial: boolean;
     readonly snapshot: readonly string[] | undefined;
     readonly 'skip-migrations': boolean;
   };
@@ -43,7 +44,7 @@ export async function recoverIfLost(
       'USAGE',
       '--skip-migrations cannot be used, because this restore also deploys the app',
     );
-  await deployFile(project, { ...values, recovery: { services, ids } }, host);
+  await deployFile(project, { ...values, recovery: { services, ids, isPartial: values.partial } }, host);
   return true;
 }
 

@@ -2,7 +2,7 @@ import { isScalable, requireBalancer, requireCluster } from '@rollcall/deploy';
 import { restartingDependents, selectTargets } from '../desired/restart-targets.ts';
 import { change } from './change.ts';
 import { openCluster } from './open-cluster.ts';
-import { clusterOptions, dryRun, rolloutOptions, target } from './options/common-options.ts';
+import { clusterOptions, dryRun, rolloutOptions, target, yes } from './options/common-options.ts';
 import { defineCommand } from './parser/command.ts';
 
 export const restart = defineCommand({
@@ -18,6 +18,7 @@ export const restart = defineCommand({
     target: target({ description: 'Name of a service or a node; omit it to restart all services' }),
     ...rolloutOptions,
     'dry-run': dryRun,
+    yes,
     ...clusterOptions,
   },
   examples: [

@@ -12,6 +12,7 @@ import {
   restoringApp,
   suggest,
 } from '@rollcall/deploy';
+import { recordRestores } from '@rollcall/deploy/internal';
 import { change } from './change.ts';
 import { guardAt } from './confirm.ts';
 import { openClusterAt, resumeRestore } from './open-cluster.ts';
@@ -31,6 +32,8 @@ import { warnOfUntestedSettings } from './restore-settings.ts';
 const CONFLICTS = [
   ['undo', 'check'],
   ['undo', 'snapshot'],
+  ['undo', 'partial'],
+  ['resume', 'partial'],
   ['resume', 'check'],
   ['resume', 'snapshot'],
   ['resume', 'undo'],
@@ -61,6 +64,9 @@ export const restore = defineCommand({
       }),
     ),
     check: flag({ description: 'Restore into scratch containers, report the result, and change nothing' }),
+    partial: flag({
+      description: 'Load what can be loaded of a PostgreSQL or MySQL dump, and list the rest',
+    }),
     undo: flag({ description: 'Return to the data that the last restore replaced' }),
     from: single({
       description: 'With --undo, the volume that an earlier restore has kept',
@@ -114,7 +120,12 @@ export const restore = defineCommand({
     const history = await History.read(cluster);
     const request = {
       mode: check ? 'check' : 'restore',
-      targets: undo ? [] : await chooseTargets({ services, ids, isCheck: check }, context),
+      targets: undo
+        ? []
+        : (await chooseTargets({ services, ids, isCheck: check }, context)).map((each) => ({
+            ...each,
+            isPartial: values.partial,
+          })),
       undoes: undo ? await chooseKept(services, values.from, context) : undefined,
       migrates: !values['skip-migrations'],
     } as const;
@@ -126,6 +137,7 @@ export const restore = defineCommand({
     const action = `${undo ? 'reversal of the ' : ''}restore of ${restoring.record.services.join(', ')}`;
     const announcement = check ? 'none' : ({ kind: 'restore', action } as const);
     if (!(await change({ driver, cluster, desired, source, announcement, ...guard }, values, host))) return;
+    if (!values.partial) await recordRestores(summaries, cluster);
     for (const service of restoring.record.services) {
       const summary = summaries.get(service)?.replace(/\p{Cc}/gu, ' ') ?? `the data of ${source}`;
       host.stdout.write(`${service} ${check ? 'can be' : 'was'} restored: ${summary}\n`);

@@ -5,7 +5,7 @@ import { resultText } from '../output/result-text.ts';
 import { createPaint, list } from '../output/text.ts';
 import { change } from './change.ts';
 import { openCluster } from './open-cluster.ts';
-import { clusterOptions, dryRun, rolloutOptions } from './options/common-options.ts';
+import { clusterOptions, dryRun, rolloutOptions, yes } from './options/common-options.ts';
 import { flag } from './options/options.ts';
 import { defineCommand } from './parser/command.ts';
 
@@ -23,6 +23,7 @@ export const upgrade = defineCommand({
     ...rolloutOptions,
     'allow-downgrade': flag({ description: 'Also replace nodes that run a newer Rollcall' }),
     'dry-run': dryRun,
+    yes,
     ...clusterOptions,
   },
   examples: [

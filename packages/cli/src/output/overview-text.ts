@@ -18,6 +18,7 @@ import {
 import { certificatesTable, trustNote } from './certificates.ts';
 import { routeNotes } from './notes.ts';
 import { balancerAddresses } from './result-text.ts';
+import { lastRestoreText } from './snapshots-text.ts';
 import { age, type Color, FULL_LIST_HINT, list, type Paint, table } from './text.ts';
 
 const NOTHING = '-';
@@ -79,12 +80,16 @@ function problemLines(
   return problems.some(({ alert }) => alert?.kind === 'host') ? lines : [...ofHosts, ...lines];
 }
 
-function backupsTable({ backups = [] }: Overview, now: Date): string {
+function backupsTable({ backups = [], restoreTests = [] }: Overview, now: Date): string {
   const rows = backups.map(({ service, succeededAt }) => [
     service,
     succeededAt ? `${age(now.getTime() - Date.parse(succeededAt))} ago` : 'none yet',
+    lastRestoreText(
+      restoreTests.find(({ job }) => job === service),
+      now.getTime(),
+    ),
   ]);
-  return rows.length > 0 ? table(['BACKUP', 'LAST SUCCESS'], rows) : '';
+  return rows.length > 0 ? table(['BACKUP', 'LAST SUCCESS', 'LAST RESTORE TEST'], rows) : '';
 }
 
 /** Whether service headings can be omitted, because the default service receives all requests. */

@@ -39,7 +39,10 @@ export function planText(heading: string, plan: PrintedPlan, paint: Paint): stri
 /** The lines that follow a plan, one for each destructive or surprising step. */
 export function risksText(risks: readonly Risk[], paint: Paint): string {
   return risks
-    .map(({ kind, text }) => `  ${paint(kind === 'change' ? 'yellow' : 'red', `! ${text}`)}\n`)
+    .map(
+      ({ kind, text, advice = [] }) =>
+        `  ${[paint(kind === 'change' ? 'yellow' : 'red', `! ${text}`), ...advice].join('\n    ')}\n`,
+    )
     .join('');
 }
 

@@ -8,6 +8,7 @@ import type { StepContext } from '../execute/step-context.ts';
 import { isDump } from '../model/built-in.ts';
 import { type FoundContainer, isLive } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
+import { msg, suggest } from '../model/message.ts';
 import { BACKUP_PROGRAM } from '../model/own-images.ts';
 import { reportBackups } from '../monitor/client.ts';
 import { containersOf, serviceContainers } from '../plan/workload.ts';
@@ -17,7 +18,7 @@ import { BackupFailure, openRepository, runBackupProgram } from './program.ts';
 import { BACKUP_SECRET, type BackupSpec, backupSpec, databaseSource } from './spec.ts';
 
 const FOR_DEPLOY = ['--reason', 'deploy'];
-const SKIP_ADVICE = 'To deploy without this backup, add --skip-backup.';
+export const SKIP_ADVICE = 'To deploy without this backup, add --skip-backup.';
 
 /** @throws BackupFailure */
 export async function takeBackup(
@@ -28,10 +29,13 @@ export async function takeBackup(
   const { progress } = context;
   const { service } = template.spec.backup;
   progress.waiting(`the backup of ${service}`);
-  const { snapshot, warnings } = await runBackupProgram(template, 'backup', options, context);
+  const { snapshot, warnings, hasFailedTest } = await runBackupProgram(template, 'backup', options, context);
   progress.done(service, `backed up as ${snapshot.id.slice(0, 8)}`);
   for (const warning of warnings) progress.warn(`${service}: ${warning}`);
-  await reportBackups({ [template.spec.service]: Date.parse(snapshot.time) }, context);
+  // A success would resolve the alert.
+  if (hasFailedTest)
+    progress.warn(msg`the backups of ${service} need a repair. Run ${suggest(`backup ${service}`)}.`);
+  else await reportBackups({ [template.spec.service]: Date.parse(snapshot.time) }, context);
   return snapshot;
 }
 
@@ -78,7 +82,13 @@ async function hasSameRepository(
 export async function tryNewBackup(backup: Backup, context: StepContext): Promise<void> {
   const isKnown = await hasSameRepository(backup, containersOf(backup, context.containers), context);
   try {
-    await takeBackup({ ...backup, imageId: await context.imageOf(backup) }, FOR_DEPLOY, context);
+    const { id, service } = await takeBackup(
+      { ...backup, imageId: await context.imageOf(backup) },
+      FOR_DEPLOY,
+      context,
+    );
+    if (context.journal.started.size + context.journal.migrations.size === 0)
+      context.journal.snapshots.set(service, id);
   } catch (error) {
     if (!(error instanceof BackupFailure)) throw error;
     if (!isKnown || ['DUMP_FAILED', 'BAD_CONFIG'].includes(error.reason)) throw error.withAdvice(SKIP_ADVICE);
@@ -87,16 +97,12 @@ export async function tryNewBackup(backup: Backup, context: StepContext): Promis
 }
 
 /** Backs up a service with the client, address, login and volumes that it has before the deploy. */
-export async function backUpOldImage(backup: Backup, context: StepContext): Promise<void> {
+export async function backUpBefore(backup: Backup, event: string, context: StepContext): Promise<void> {
   const { service, kind } = backup.spec.backup;
   const old = runningWorkload(service, context);
   const containers = serviceContainers(context);
   if (!old || (isDump(kind) && !containersOf(old, containers).some(isLive))) {
-    throw new CliError(
-      'BACKUP_FAILED',
-      `${service} is not running, so it cannot be backed up before its image changes`,
-      { advice: SKIP_ADVICE },
-    );
+    throw new CliError('BACKUP_FAILED', `${service} is not running, so it cannot be backed up ${event}`);
   }
   const spec = backupSpec(
     backup.spec,
@@ -119,12 +125,11 @@ export async function backUpOldImage(backup: Backup, context: StepContext): Prom
   const config = configOf(spec, context.secrets);
   if (kind === 'postgres' || kind === 'mysql') config.source = databaseSource(kind, old.spec);
   const secrets = new Map(context.secrets).set(configVersion(spec), Buffer.from(JSON.stringify(config)));
-  await resolve()
-    .then((imageId) => takeBackup({ spec, imageId }, FOR_DEPLOY, { ...context, secrets }))
-    .catch(advising(`${service} keeps its image. ${SKIP_ADVICE}`));
+  const { id } = await takeBackup({ spec, imageId: await resolve() }, FOR_DEPLOY, { ...context, secrets });
+  context.journal.snapshots.set(service, id);
 }
 
-function advising(advice: string) {
+export function advising(advice: string) {
   return (error: unknown): never => {
     throw error instanceof CliError ? error.withAdvice(advice) : error;
   };

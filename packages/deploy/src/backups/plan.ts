@@ -1,15 +1,27 @@
 /** What backups add to a plan. */
 
-import { isDump } from '../model/built-in.ts';
+import { isRecoverable } from '../execute/execute.ts';
+import { holdsDatabase, isDump } from '../model/built-in.ts';
 import { isLive } from '../model/container.ts';
+import { safeOrder } from '../model/safe-order.ts';
 import { isDeployed, otherChange, planChanges, serviceChanges } from '../plan/changes.ts';
 import type { Planning } from '../plan/planning.ts';
-import { call, type Step } from '../plan/steps.ts';
+import { call, nested, type Step } from '../plan/steps.ts';
 import { containersOf, type Workload } from '../plan/workload.ts';
 import { mayBeDatabase } from '../risks/services.ts';
 import { type Backup, backupsAmong } from './deployed.ts';
-import { BackupHold, backUpOldImage, tryNewBackup, verifyRepository } from './operations.ts';
-import { BACKUP_SECRET } from './spec.ts';
+import {
+  advising,
+  BackupHold,
+  backUpBefore,
+  SKIP_ADVICE,
+  tryNewBackup,
+  verifyRepository,
+} from './operations.ts';
+import { BACKUP_SECRET, dataVolumes } from './spec.ts';
+
+/** By default, a migration does not wait for a backup that takes longer. */
+const QUICK_SECONDS = 30;
 
 /** An ordinary deploy does not contact the repository, so an outage cannot block it. */
 export function planRepositoryCheck(planning: Planning): Step[] {
@@ -23,13 +35,24 @@ export function planRepositoryCheck(planning: Planning): Step[] {
 export function withBackups(steps: readonly Step[], planning: Planning): readonly Step[] {
   const { desired, observed } = planning;
   if (desired.skipsBackups || desired.whole === 'rollback') return steps;
+  const isMigration = nested(steps).changes.some(({ action }) => action === 'run');
   const first = dueBackups(desired.workloads, planning).flatMap((backup) => {
-    if (changesDatabaseImage(backup, planning))
-      return backupStep(backup, 'before its image changes', backUpOldImage);
-    return isUntried(backup, planning) && isTargetInPlace(backup, planning) ? trialStep(backup) : [];
+    if (
+      (isDatabase(backup, planning) && changesImage(targetOf(backup, planning), planning)) ||
+      upgradesData(targetOf(backup, planning), planning)
+    )
+      return requiredStep(
+        backup,
+        'before its image changes',
+        `${backup.spec.backup.service} keeps its image.`,
+      );
+    const migration = migrationSteps(backup, isMigration, planning);
+    // A trial also serves the migration, but tolerates an outage.
+    const isTrial = isUntried(backup, planning) && isTargetInPlace(backup, planning);
+    return isTrial && !(desired.backsUpFirst && migration.length > 0) ? trialStep(backup) : migration;
   });
   const all = [...first, ...steps];
-  const changes = all.flatMap((step) => step.changes ?? []);
+  const { changes, risks, operations } = nested(all);
   const { containers: restarted = [], dependents = [] } = desired.restart ?? {};
   const stopped = [...serviceChanges(changes), ...restarted, ...dependents].map(({ service }) => service);
   const nodes = observed.containers.filter(
@@ -44,11 +67,8 @@ export function withBackups(steps: readonly Step[], planning: Planning): readonl
   return [
     {
       changes,
-      risks: all.flatMap((step) => step.risks ?? []),
-      operations: [
-        call('hold backups', (context) => hold.take(context)),
-        { do: 'together', branches: [all] },
-      ],
+      risks,
+      operations: [call('hold backups', (context) => hold.take(context)), ...operations],
       always: [call('release backups', async () => hold.release())],
     },
   ];
@@ -68,6 +88,67 @@ function dueBackups(workloads: readonly Workload[] | undefined, planning: Planni
 }
 
 const trialStep = (backup: Backup) => backupStep(backup, 'to test its new backup settings', tryNewBackup);
+
+function requiredStep(backup: Backup, event: string, outcome: string): Step {
+  return backupStep(backup, event, (_, context) =>
+    backUpBefore(backup, event, context).catch(advising(`${outcome} ${SKIP_ADVICE}`)),
+  );
+}
+
+/** An app that upgrades its volume at startup does the same to its database. */
+function migrationSteps(backup: Backup, isMigration: boolean, planning: Planning): Step[] {
+  const {
+    desired: { workloads = [], backsUpFirst },
+    observed,
+  } = planning;
+  const { service, kind } = backup.spec.backup;
+  const event = 'before the migration';
+  const upgrading = workloads.filter((each) => upgradesData(each, planning));
+  const isAffected =
+    isMigration || upgrading.some(({ dependsOn }) => dependsOn.some((each) => each.service === service));
+  const hasData = observed.containers.some(
+    (each) =>
+      each.service === service && each.state !== 'created' && (isDump(kind) || each.mounts.length > 0),
+  );
+  if (!isAffected || !hasData || kind === 'certificates' || backsUpFirst === false) return [];
+  if (backsUpFirst) return [requiredStep(backup, event, 'No migration has run.')];
+  if (!holdsDatabase(kind)) return [];
+  const seconds = observed.backupSeconds?.get(service) ?? 0;
+  if (seconds >= QUICK_SECONDS) {
+    const why = `its last backup took ${Math.round(seconds)} s`;
+    return [
+      {
+        changes: [
+          otherChange('skip', service, `no backup ${event}`, why, 'see x-rollcall.backup.before-deploy'),
+        ],
+        operations: [],
+      },
+    ];
+  }
+  return [
+    backupStep(backup, event, (_, context) =>
+      backUpBefore(backup, event, context).catch((error: unknown) => {
+        if (!isRecoverable(error)) throw error;
+        context.progress.warn(
+          `${error.message}. The deploy continues, unless you set x-rollcall.backup.before-deploy to true.`,
+        );
+      }),
+    ),
+  ];
+}
+
+/** Whether a service that is alone with its data gets an image that others have built. */
+function upgradesData(workload: Workload | undefined, planning: Planning): boolean {
+  if (!workload?.isPulled || workload.role !== 'backend' || planning.desired.backsUpFirst === false)
+    return false;
+  const old = containersOf(workload, planning.observed.containers);
+  const order = workload.strategy?.order ?? safeOrder(old, old, workload.spec);
+  return (
+    order === 'stop-first' &&
+    old.some(({ spec }) => spec && Object.keys(dataVolumes(spec)).length > 0) &&
+    changesImage(workload, planning)
+  );
+}
 
 function backupStep(backup: Backup, why: string, run: typeof tryNewBackup): Step {
   return {
@@ -109,15 +190,10 @@ function isTargetInPlace(backup: Backup, planning: Planning): boolean {
 }
 
 /** After an interrupted deploy, the new image may have the data already. */
-function changesDatabaseImage(backup: Backup, planning: Planning): boolean {
-  const target = targetOf(backup, planning);
+function changesImage(target: Workload | undefined, planning: Planning): boolean {
   const own = planning.observed.containers.filter(
     ({ service, state }) => service === target?.service && state !== 'created',
   );
   const current = own.some(isLive) ? own.filter(isLive) : own;
-  return (
-    isDatabase(backup, planning) &&
-    current.length > 0 &&
-    current.every(({ imageId }) => imageId !== target?.imageId)
-  );
+  return current.length > 0 && current.every(({ imageId }) => imageId !== target?.imageId);
 }

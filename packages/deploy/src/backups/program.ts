@@ -9,13 +9,15 @@ import {
   type Result,
   type Subcommand,
 } from '@rollcall/backup';
+import { LOCK_NOTICE } from '@rollcall/backup/internal';
 import type { DeployContext } from '../context.ts';
 import type { DriverContext } from '../driver.ts';
 import { createOneOff } from '../execute/containers.ts';
 import type { StepContext } from '../execute/step-context.ts';
 import type { DesiredContainer, Spec } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
-import { msg, suggest, type Text } from '../model/message.ts';
+import { specInLabels } from '../model/labels.ts';
+import { commandLine, msg, suggest, type Text } from '../model/message.ts';
 import { volumeSource } from '../model/mounts.ts';
 import { BACKUP_PROGRAM } from '../model/own-images.ts';
 import { repositorySpec } from './spec.ts';
@@ -28,8 +30,17 @@ const NO_CLIENT = /spawn (psql|pg_|mysql|mariadb)\S* ENOENT/;
 export class BackupFailure extends CliError {
   readonly reason: BackupErrorCode;
 
-  /** @param output the program's message, which quotes other programs */
-  constructor(subcommand: Subcommand, service: string | undefined, reason: BackupErrorCode, output: string) {
+  /**
+   * @param output the program's message, which quotes other programs
+   * @param job the service of the backup node
+   */
+  constructor(
+    subcommand: Subcommand,
+    service: string | undefined,
+    reason: BackupErrorCode,
+    output: string,
+    job = `backup-${service}`,
+  ) {
     const cause = BACKUP_ERRORS[reason];
     const details = (output.startsWith(cause) ? output.slice(cause.length + 1) : output)
       .split('\n')
@@ -42,17 +53,33 @@ export class BackupFailure extends CliError {
     super('BACKUP_FAILED', `${what}: ${cause}`, {
       advice: [
         ...details.slice(-DETAIL_LINES_MAX).map((line) => `  ${line}`),
-        ...adviceFor(reason, output, service),
+        ...adviceFor(reason, output, job, service),
       ],
     });
     this.reason = reason;
   }
 }
 
-function adviceFor(reason: BackupErrorCode, output: string, service = 'SERVICE'): Text[] {
+function adviceFor(reason: BackupErrorCode, output: string, job: string, service = 'SERVICE'): Text[] {
   const force = suggest(`backup ${service} --force`);
   const choice = msg`To get the saved data back, run ${suggest(`restore ${service}`)}. If this server has the right data, run ${force}.`;
-  const advice: Partial<Record<BackupErrorCode, Text>> = {
+  const again = `backup ${service}`;
+  const restic = (words: string) => msg`  ${commandLine(`exec ${job} -- ${BACKUP_PROGRAM} restic ${words}`)}`;
+  const advice: Partial<Record<BackupErrorCode, Text | Text[]>> = {
+    DAMAGED: [
+      'Find out what has damaged the storage, such as a lifecycle rule. Then list the damage, and run any `repair packs` that it suggests:',
+      restic('check --read-data'),
+      'The next two commands save the lost data again. The backup still fails if earlier snapshots are damaged.',
+      restic('repair index'),
+      msg`  ${commandLine('backup')}`,
+      'In that case, give up the lost parts of those snapshots, which are then no longer listed:',
+      restic('repair snapshots --forget'),
+      msg`  ${commandLine('backup')}`,
+    ],
+    TEST_FAILED: msg`Fix the cause in ${service} or its image, and repeat the test with ${suggest(again)}. To see what can be restored now, run ${suggest(`restore ${service} --check --partial`)}.`,
+    TEST_LOW_SPACE: msg`Free some space, and repeat the test with ${suggest(again)}. To go without it, set x-rollcall.backup.restore-test to never.`,
+    LOAD_FAILED:
+      'To load what can be loaded of a PostgreSQL or MySQL dump, and list the rest, add --partial.',
     WRONG_PASSWORD:
       "Check x-rollcall.backup.password. To change a repository's password, run `restic key add` first.",
     KEY_MISMATCH:
@@ -100,7 +127,11 @@ async function startBackupProgram(
     signal.addEventListener('abort', stop);
     if (signal.aborted) stop();
     const chunks = { stdout: [] as Buffer[], stderr: [] as Buffer[] };
-    for await (const { stream, bytes } of program.output) chunks[stream].push(bytes);
+    for await (const { stream, bytes } of program.output) {
+      chunks[stream].push(bytes);
+      const holder = String(bytes).split(LOCK_NOTICE)[1]?.split('\n')[0];
+      if (holder) await releaseLock(holder, context);
+    }
     const exitCode = await program.exitCode();
     signal.throwIfAborted();
     return { exitCode, output: `${Buffer.concat(chunks.stderr)}\n${Buffer.concat(chunks.stdout)}`.trim() };
@@ -110,6 +141,19 @@ async function startBackupProgram(
   } finally {
     signal.removeEventListener('abort', stop);
   }
+}
+
+/** Only the service whose backup has left a lock can tell that it is stale. That may belong to another app. */
+async function releaseLock(
+  holder: string,
+  { engine, all: containers, progress }: DeployContext,
+): Promise<void> {
+  progress.waiting(`the backup repository, which is locked by ${holder}`);
+  const node = containers.find(({ state, labels }) => {
+    const spec = state === 'running' ? specInLabels(labels) : undefined;
+    return spec?.backup && spec.extras?.hostname === holder;
+  });
+  if (node) await engine.exec(node.id, [BACKUP_PROGRAM, 'unlock']);
 }
 
 /** @throws BackupFailure */
@@ -128,6 +172,7 @@ export async function runBackupProgram<S extends Subcommand>(
     template.spec.backup?.service,
     code,
     withServerPaths(message, template.spec),
+    template.spec.service,
   );
 }
 
@@ -146,10 +191,11 @@ export async function openRepository<S extends 'list' | 'verify'>(
   backup: Spec,
   context: DriverContext | StepContext,
 ): Promise<Result<S>> {
+  const base = repositorySpec(backup);
   const spec = {
-    ...repositorySpec(backup),
+    ...base,
     ...(!(await context.engine.network(context.name)) && {
-      extras: { hostConfig: { NetworkMode: 'bridge' } },
+      extras: { ...base.extras, hostConfig: { NetworkMode: 'bridge' } },
     }),
   };
   const image = { role: 'plain', spec, imageId: undefined } as const;

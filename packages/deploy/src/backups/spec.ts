@@ -1,4 +1,5 @@
 /** Derives the spec of a backup node from that of the service whose data it saves. */
+
 import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
 import {
@@ -10,9 +11,10 @@ import {
 } from '@rollcall/backup';
 import { type BackupEntry, isDump } from '../model/built-in.ts';
 import type { Environment, Spec } from '../model/container.ts';
-import { isBelow, isReadOnlyVolume, isSystemPath, volumeSource } from '../model/mounts.ts';
+import { isBelow, isReadOnlyVolume, isSystemPath, mountOf, volumeSource } from '../model/mounts.ts';
 import { BACKUP_IMAGE } from '../model/own-images.ts';
 import { NO_PORT } from '../model/service-variables.ts';
+import { databaseMounts } from '../restore/parts.ts';
 
 /** The name of the secret with the program's configuration. */
 export const BACKUP_SECRET = posix.basename(CONFIG_FILE);
@@ -45,7 +47,7 @@ export function dataVolumes({ volumes = {} }: Pick<Spec, 'volumes'>): Environmen
   return Object.fromEntries(entries);
 }
 
-/** The `dataVolumes` whose files a backup node saves; none for a dump. */
+/** The `dataVolumes` whose files a backup node saves. */
 export function backedUpVolumes({ volumes = {} }: Spec): Environment {
   const entries = Object.entries(volumes)
     .filter(([path]) => isBelow(path, FILES_DIRECTORY))
@@ -62,6 +64,8 @@ export function repositorySpec({ env, volumes, secrets, hosts }: Partial<Spec>):
     volumes: pick(volumes, (path) => path === REPOSITORY_DIRECTORY),
     secrets: pick(secrets, (name) => name === BACKUP_SECRET),
     hosts: pick(hosts, (name) => name === SERVER_HOST),
+    // SELinux may reserve a mount for the service's own container, and denies access to most of the host.
+    extras: { securityOptions: ['label=disable'] },
   };
 }
 
@@ -94,7 +98,7 @@ export function backupSpec(
     secrets: { ...access.secrets, ...base.secrets },
     volumes: { ...access.volumes, ...base.volumes, [STATE_DIRECTORY]: state },
     // restic removes a lock that has its own host name and an unknown PID, even if another app holds it.
-    extras: { ...access.extras, hostname: `backup-${id}` },
+    extras: { ...base.extras, ...access.extras, hostname: `backup-${id}` },
   };
 }
 
@@ -121,12 +125,14 @@ function clientAccess(
   const needed = pick(sources, (path, source) => source !== '' && isNeeded(path, source));
   const mounts = mounted(needed, target, '', (path) => kind === 'custom' && path in dataVolumes(target));
 
+  const saved = mounted(kind === 'custom' ? {} : otherVolumes(target), target, FILES_DIRECTORY, () => false);
+  const subpaths = { ...mounts.extras?.subpaths, ...saved.extras?.subpaths };
   const host = others.find((each) => each.service === networkService(target)) ?? target;
   const custom = (host.extras?.networks ?? [])
     .filter(({ network }) => network !== cluster)
     .map(({ network, definition }) => ({ network, ...(definition && { definition }) }));
   return {
-    ...mounts,
+    volumes: { ...mounts.volumes, ...saved.volumes },
     image,
     hasBackupTools: true,
     env: pick(env, (name) => !isRollcallVariable(name)),
@@ -137,7 +143,7 @@ function clientAccess(
     },
     ...(host.networks && { networks: host.networks }),
     extras: {
-      ...mounts.extras,
+      ...(Object.keys(subpaths).length > 0 && { subpaths }),
       // The database's networks may be internal, so the cluster's leads to the repository.
       ...(custom.length > 0 && { networks: [{ network: cluster }, ...custom] }),
       ...(mountedFiles && { mountedFiles }),
@@ -145,6 +151,22 @@ function clientAccess(
       ...(workingDirectory && { workingDirectory }),
     },
   };
+}
+
+/** The data directories of the usual images, and their sockets, logs and temporary files. */
+const SERVER_PATH =
+  /^\/var\/lib\/(postgresql(\/data|\/\d+(\/\w+)?)?|mysql)$|^\/(run|tmp|var\/(run|log|tmp))(\/|$)/;
+
+/** The volumes of a database that may hold something else. The program also tells a data directory by its content. */
+function otherVolumes(spec: Spec): Environment {
+  const mounts = Object.entries(dataVolumes(spec)).map((entry) => mountOf(...entry));
+  const others = databaseMounts({ mounts, spec }, { volumes: [], variables: {} }).filter(
+    ({ path }) =>
+      !SERVER_PATH.test(path) &&
+      !isBelow(`${spec.env['PGDATA']}/`, path) &&
+      !Object.entries(spec.env).some(([name, file]) => name.endsWith('_FILE') && isBelow(`${file}/`, path)),
+  );
+  return Object.fromEntries(others.map(({ path, source }) => [path, source]));
 }
 
 /** Without a port in the database's command, its client finds the port as the server does. */

@@ -1,10 +1,8 @@
-/**
- * Records on the server that a deploy or a rollback has begun, because one that dies early leaves no other trace. The
- * record is a container that never starts, so every snapshot includes it without another request.
- */
+/** Records on the server that a deploy or a rollback has begun, because one that dies early leaves no other trace. */
 
 import { PENDING_LABEL } from '../model/labels.ts';
 import type { Cluster } from './cluster.ts';
+import { removeMarker, setMarker } from './markers.ts';
 
 type Place = Pick<Cluster, 'name' | 'engine'>;
 
@@ -24,9 +22,9 @@ export async function markPending(cluster: Cluster, release: number): Promise<vo
   const before = pendingRelease(cluster);
   if (before === release) return;
   if (before !== undefined) await clearPending(cluster);
-  await cluster.engine.reserve(markerName(cluster.name), { [PENDING_LABEL]: String(release) });
+  await setMarker(markerName(cluster.name), { [PENDING_LABEL]: String(release) }, cluster);
 }
 
-export async function clearPending({ name, engine }: Place): Promise<void> {
-  await engine.remove(markerName(name));
+export async function clearPending(place: Place): Promise<void> {
+  await removeMarker(markerName(place.name), place);
 }

@@ -7,6 +7,7 @@ import type { GatewayPart } from '../model/gateway.ts';
 import type { Mount } from '../model/mounts.ts';
 import type { DesiredName } from '../model/name-holders.ts';
 import type { NetworkDefinition } from '../model/network-settings.ts';
+import type { ContainerFiles } from './container-files.ts';
 import type { HostFiles } from './host-files.ts';
 import type { ImageStore } from './image-store.ts';
 import type { Processes } from './processes.ts';
@@ -120,6 +121,8 @@ export interface Engine extends ImageStore {
 
   readonly volumes: VolumeStore;
   readonly hostFiles: HostFiles;
+  /** Without it, containers are removed regardless of what they have written. */
+  readonly files?: ContainerFiles;
   /** Set if the engine stores the cluster's gossip key. Otherwise, only the containers have it. */
   gossipKey?(): Promise<string>;
   containers(): Promise<EngineContainer[]>;

@@ -123,6 +123,7 @@ export async function start(container: FoundContainer, context: StepContext): Pr
 
 /** A container starts with new namespaces, and those that shared its old ones have to follow it. */
 async function afterStart(container: FoundContainer, context: StepContext): Promise<void> {
+  context.journal.started.add(container.id);
   await runPostStart(container, context);
   const sharing = plainContainers(context).filter(({ peerIds }) => peerIds?.includes(container.id));
   for (const each of (await refreshed(sharing, context)).filter(isLive)) await stopAndStart(each, context);

@@ -64,7 +64,7 @@ async function awaitLeaving({ journal, progress, signal, unlock }: StepContext):
 }
 
 async function beginExecution(
-  { desired, secrets }: CheckedPlan,
+  { desired, secrets, beforeRemoval }: CheckedPlan,
   journal: Journal,
   context: DriverContext,
 ): Promise<StepContext> {
@@ -76,7 +76,15 @@ async function beginExecution(
     return await image;
   };
   const isRollback = desired.whole === 'rollback';
-  return { ...context, secrets, isRollback, journal, imageOf, watch: await Watch.start([], context) };
+  return {
+    ...context,
+    secrets,
+    isRollback,
+    journal,
+    imageOf,
+    beforeRemoval,
+    watch: await Watch.start([], context),
+  };
 }
 
 export async function runSteps(steps: readonly Step[], outer: StepContext): Promise<void> {

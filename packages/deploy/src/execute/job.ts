@@ -44,18 +44,21 @@ export async function runHook(workload: Workload, step: StepContext): Promise<vo
     if ((await engine.life(id)).state === 'created') await engine.remove(id);
     throw error;
   }
-  requireSuccess(`before-deploy of ${service}`, await finish(id, context));
+  await requireSuccess(`before-deploy of ${service}`, finish(id, context), context);
   progress.done(service, 'before-deploy succeeded');
 }
 
 /** Waits for a service that runs to completion. @throws CliError `JOB_FAILED` */
-export async function untilCompleted(job: DesiredContainer, context: DeployContext): Promise<void> {
+export async function untilCompleted(job: DesiredContainer, context: StepContext): Promise<void> {
   const { id } = await requireExisting(job, context);
-  requireSuccess(`the job ${job.spec.service}`, await followToExit(id, context));
+  await requireSuccess(`the job ${job.spec.service}`, followToExit(id, context), context);
   context.progress.done(job.node, 'completed');
 }
 
-function requireSuccess(what: string, exitCode: number): void {
+async function requireSuccess(what: string, exit: Promise<number>, { journal }: StepContext): Promise<void> {
+  journal.migrations.set(what, false);
+  const exitCode = await exit;
+  journal.migrations.set(what, exitCode === 0);
   if (exitCode === 0) return;
   throw new CliError('JOB_FAILED', `${what} exited with code ${exitCode}`, {
     advice: 'Its output is above. No node was replaced.',

@@ -40,6 +40,7 @@ async function removeStopped(
       stopped.map(({ container }) => container),
     );
   await all(stopped, async ({ container, how }) => {
+    await context.beforeRemoval?.(container, context);
     await context.engine.remove(container.id);
     const before = how && why !== 'rollback' ? `${how} and ` : '';
     if (why !== undefined) context.progress.done(displayName(container), `${before}removed (${why})`);

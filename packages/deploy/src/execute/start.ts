@@ -13,6 +13,7 @@ import { nestedVolumeWarnings } from '../volumes/nested.ts';
 import { runPostStart } from './container-hooks.ts';
 import { create, refreshed, requireExisting, start } from './containers.ts';
 import { openPorts } from './holders.ts';
+import { reloadProxies } from './reload-proxies.ts';
 import type { StepContext } from './step-context.ts';
 
 /** After these errors, the container is kept. */
@@ -63,6 +64,7 @@ export async function startAll(
       if (!wasCreated && (await engine.life(id)).state !== 'running') await engine.remove(id);
       throw error;
     }
+    journal.started.add(id);
     progress.done(container.node, `started from ${shortImage(container.spec.image)}`);
     await runPostStart({ ...container, id }, context);
   });
@@ -92,4 +94,5 @@ export async function awaitPlain(
   if (outcome === 'ready' && found.finishing === 'unwatched')
     await context.engine.setRestartPolicy(found.id, restartPolicyOf(found.spec?.extras));
   context.progress.done(found.node, outcome);
+  if (outcome === 'ready') await reloadProxies(found, context);
 }

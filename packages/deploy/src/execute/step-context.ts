@@ -1,17 +1,23 @@
 import type { DeployContext } from '../context.ts';
-import type { DesiredContainer } from '../model/container.ts';
+import type { DesiredContainer, FoundContainer } from '../model/container.ts';
 import type { Watch } from './watch.ts';
 
 /** What an execution has done so far. After a crash, the next command observes the containers instead. */
 export class Journal {
   /** The IDs of the containers that were created. */
   readonly created = new Map<DesiredContainer, string>();
+  /** The IDs of the containers that were started. */
+  readonly started = new Set<string>();
   /** The containers that were drained or stopped, by ID. A rollback waits only for those that were ready. */
   readonly displaced = new Map<string, { readonly wasReady: boolean }>();
   /** The restart policies that Compose's containers had before they were retired, by ID. They have no spec for it. */
   readonly restartPolicies = new Map<string, string>();
   /** The anonymous volumes that were restored for the first container of each service, as `inheritedVolumes`. */
   readonly filled = new Map<string | undefined, Record<string, string>>();
+  /** The hooks and jobs that were started, which no rollback reverts, and whether each has succeeded. */
+  readonly migrations = new Map<string, boolean>();
+  /** The IDs of the snapshots from before the change, by service. */
+  readonly snapshots = new Map<string, string>();
   /** The nodes that were ready before a balancer or a sidecar was replaced. */
   serving: readonly string[] = [];
   /** The stops that continue while the next batch starts. */
@@ -23,6 +29,8 @@ export class Journal {
 export interface StepContext extends DeployContext {
   readonly journal: Journal;
   readonly watch: Watch;
+  /** Runs for each stopped container. If it fails, the container stays. */
+  readonly beforeRemoval?: ((container: FoundContainer, context: StepContext) => Promise<void>) | undefined;
   /** Pulls or wraps an unresolved image, once. @returns its ID */
   imageOf(
     container: Pick<DesiredContainer, 'role' | 'spec'> & { readonly imageId: string | undefined },

@@ -13,6 +13,9 @@ export const backupEntry = v.object({
 
 export type BackupEntry = v.InferOutput<typeof backupEntry>;
 
+/** Whether a migration may change the data of a backup of this kind. */
+export const holdsDatabase = (kind: BackupEntry['kind']) => kind !== 'volumes' && kind !== 'certificates';
+
 /** Returns a valid service name that is not taken, preferably the wanted one. */
 export function builtInName(wanted: string, taken: readonly string[]): string {
   const isFree = (name: string) =>

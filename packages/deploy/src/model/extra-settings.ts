@@ -67,6 +67,10 @@ export const extraSettings = v.object({
   /** How nodes are replaced. A rollback follows both; a restart and an upgrade follow the order. */
   updateOrder: v.exactOptional(v.picklist(ORDERS)),
   updateParallelism: v.exactOptional(v.number()),
+  /** How long a container may take to become ready, in seconds. */
+  readyTimeout: v.exactOptional(v.number()),
+  /** The paths outside its volumes whose files may be removed with a container. */
+  disposable: v.exactOptional(words),
   /** By default, the cluster's network. The spec's own `networks` are added to these. */
   networks: v.exactOptional(v.array(serviceNetwork)),
   /** Further names of the service in all its networks. */

@@ -21,6 +21,7 @@ export interface Healthcheck {
   readonly Test?: readonly string[] | null | undefined;
   readonly Interval?: number | undefined;
   readonly Timeout?: number | undefined;
+  readonly StartPeriod?: number | undefined;
   readonly Retries?: number | undefined;
 }
 

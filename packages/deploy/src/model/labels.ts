@@ -5,6 +5,8 @@ import type { EngineContainer } from './engine-container.ts';
 import { extraSettings } from './extra-settings.ts';
 import { gatewaysOf } from './gateway.ts';
 import { byNumber } from './names.ts';
+import type { NetworkDefinition } from './network-settings.ts';
+import { DEFINITION_LABEL, definitionText } from './network-settings.ts';
 import { addressOf, HELD_PORTS_LABEL, parseAddresses, portHolders } from './port-holders.ts';
 import { runSettingsEntries } from './run-settings.ts';
 
@@ -217,4 +219,8 @@ function heldPorts(
 /** The names of all clusters on the engine. */
 export function clusterNames(all: readonly EngineContainer[]): string[] {
   return [...new Set(all.flatMap((container) => container.labels[CLUSTER_LABEL] ?? []))].sort();
+}
+
+export function networkLabels(cluster: string, definition: NetworkDefinition): Record<string, string> {
+  return { ...definition.labels, [CLUSTER_LABEL]: cluster, [DEFINITION_LABEL]: definitionText(definition) };
 }

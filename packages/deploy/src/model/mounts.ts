@@ -85,3 +85,8 @@ export function writtenSources(volumes: Readonly<Record<string, string>> = {}): 
     isReadOnlyVolume(volume) ? [] : (volumeSource(volume) ?? []),
   );
 }
+
+/** A writable mount of a volume or a host path. */
+export function mountOf(path: string, source: string): Mount {
+  return { type: source.startsWith('/') ? 'bind' : 'volume', source, path, isWritable: true };
+}

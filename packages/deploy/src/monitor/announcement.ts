@@ -1,5 +1,7 @@
 /** The message about a command's result. It never quotes an error, which may contain a log line or a URL. */
+
 import type { MonitorRequest } from '@rollcall/monitor';
+import { FailedChange } from '../features/outcome/outcome.ts';
 import { CliError, type CliErrorCode } from '../model/errors.ts';
 import { abbreviate } from '../model/message.ts';
 import { serviceChanges } from '../plan/changes.ts';
@@ -42,10 +44,15 @@ export function eventOf(
   error: unknown,
   release: Release | undefined,
 ): CommandEvent {
-  const runs = kind !== 'restore' && release;
-  const state = runs
-    ? ` The app runs release ${runs.number}${runs.commit ? ` (commit ${runs.commit})` : ''}.`
-    : '';
+  const { down = [], hasMigrated = false } = error instanceof FailedChange ? error : {};
+  const runs = kind !== 'restore' && down.length === 0 && release;
+  const state = [
+    hasMigrated && ' A migration ran, and was not reverted.',
+    down.length > 0 && ` The app is not serving correctly: check ${abbreviate([...new Set(down)])}.`,
+    runs && ` The app runs release ${runs.number}${runs.commit ? ` (commit ${runs.commit})` : ''}.`,
+  ]
+    .filter(Boolean)
+    .join('');
   if (error === undefined) return { kind, status: 'succeeded', text: `The ${action} finished.${state}` };
   if (!(error instanceof CliError))
     return { kind, status: 'failed', text: `The ${action} was interrupted.${state}` };

@@ -2,6 +2,9 @@ import { allContainers, type Cluster } from '../cluster/cluster.ts';
 import { collectSecrets, type SecretTexts } from '../cluster/secrets.ts';
 import type { DriverContext } from '../driver.ts';
 import { requireOwnNetwork } from '../execute/networks.ts';
+import type { StepContext } from '../execute/step-context.ts';
+import { withObservedOutcome } from '../features/outcome/outcome.ts';
+import { guardUnmountedData } from '../features/unmounted/guard.ts';
 import { withoutSharedHttp3 } from '../gateway/limits.ts';
 import { containerName, type DesiredContainer } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
@@ -13,6 +16,7 @@ import type { DesiredApp } from './desired.ts';
 import { withNameSupport } from './name-support.ts';
 import { observe } from './observe.ts';
 import { type Plan, plan } from './plan.ts';
+import type { Around } from './planning.ts';
 import { requireRunnable } from './require-runnable.ts';
 import { startedBy } from './steps.ts';
 
@@ -20,6 +24,7 @@ import { startedBy } from './steps.ts';
 export interface CheckedPlan extends Plan {
   readonly desired: DesiredApp;
   readonly secrets: SecretTexts;
+  readonly beforeRemoval?: StepContext['beforeRemoval'];
 }
 
 /**
@@ -54,7 +59,14 @@ export async function checkedPlan(requested: DesiredApp, context: DriverContext)
   await requireData(serviceChanges(planned.changes), desired, context);
   const local = [...create, ...start].flatMap(({ spec }) => spec ?? []);
   const secrets = await collectSecrets(local, desired.secrets ?? new Map(), allContainers(context), engine);
-  return { ...planned, desired, secrets };
+  const replan = (app: DesiredApp, around: Around) => plan(observed, app, { watchMs, scheduler, around });
+  const guarded = await guardUnmountedData(
+    { ...planned, desired, secrets },
+    { observed, scheduler },
+    replan,
+    context,
+  );
+  return withObservedOutcome(guarded, context);
 }
 
 function requireFreeNames(

@@ -40,6 +40,8 @@ export interface DesiredApp {
   readonly deploysImage?: true;
   /** Neither takes a backup nor waits for one. */
   readonly skipsBackups?: boolean | undefined;
+  /** Whether a backup precedes migrations and pulled images. By default, a migration only waits for a quick one. */
+  readonly backsUpFirst?: boolean | undefined;
   /** Also waits for the balancers, and for those nodes of the workloads that need no change. */
   readonly awaitsAll?: boolean;
   /** Other secrets are taken from the existing containers. */

@@ -1,7 +1,9 @@
 /** Plans an app's place behind the gateway. */
+
 import { isDeepStrictEqual } from 'node:util';
 import { removeUnusedHolders } from '../execute/holders.ts';
 import { decideTables, needsGateway, type Tables } from '../gateway/decide.ts';
+import { leftDataRisks } from '../gateway/left-data.ts';
 import { requireUnlent } from '../gateway/limits.ts';
 import type { SharedPorts } from '../gateway/observe.ts';
 import { leaveGateways, undoArrival, updateGateway } from '../gateway/operations.ts';
@@ -77,7 +79,10 @@ function planShared(shared: SharedPorts, planning: Planning, changesBalancers: b
   );
   return {
     first: first.length > 0 ? [{ ...joining(first, planning), risks: proxyRisks(shared, during) }] : [],
-    last: [...(last.length > 0 ? [settling(last, planning)] : []), { operations: notices }],
+    last: [
+      ...(last.length > 0 ? [{ ...settling(last, planning), risks: leftDataRisks(moved, planning) }] : []),
+      { operations: notices },
+    ],
   };
 }
 

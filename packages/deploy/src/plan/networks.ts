@@ -1,4 +1,5 @@
 /** Plans the networks that an app's services define. */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { EngineNetwork } from '../engine/engine.ts';
 import { removeUnusedNetwork } from '../execute/networks.ts';
@@ -6,7 +7,7 @@ import { parseComposeOrigin } from '../model/compose-origin.ts';
 import type { Spec } from '../model/container.ts';
 import { containerEndpoints, serviceEndpoints } from '../model/endpoints.ts';
 import { CliError } from '../model/errors.ts';
-import { CLUSTER_LABEL, isLeaving } from '../model/labels.ts';
+import { CLUSTER_LABEL, isLeaving, networkLabels } from '../model/labels.ts';
 import { abbreviate } from '../model/message.ts';
 import { DEFINITION_LABEL, definitionText, type NetworkDefinition } from '../model/network-settings.ts';
 import { type Change, otherChange } from './changes.ts';
@@ -37,11 +38,7 @@ export function planNetworks(inputs: Inputs): NetworkPlan {
     const found = observed.networks.find((each) => each.name === name);
     if (found && fits(found, definition, inputs)) return reconnection(name, definition, false, inputs);
     if (found) replaced.push(name);
-    const labels = {
-      ...definition.labels,
-      [CLUSTER_LABEL]: observed.cluster,
-      [DEFINITION_LABEL]: definitionText(definition),
-    };
+    const labels = networkLabels(observed.cluster, definition);
     const creation: Step = {
       changes: [otherChange('create', `the ${definition.isInternal ? 'internal ' : ''}network ${name}`)],
       operations: [call('create network', ({ engine }) => engine.createNetwork(name, labels, definition))],

@@ -1,3 +1,4 @@
+import { readBackupSeconds } from '../backups/records.ts';
 import { allContainers, type Cluster } from '../cluster/cluster.ts';
 import { finishedIds, markFinished } from '../cluster/finished.ts';
 import { isDrained, readStatuses, workerState } from '../cluster/node-status.ts';
@@ -43,6 +44,8 @@ export interface Observed {
   readonly usesHolders: boolean;
   readonly nameHolders: readonly NameHolder[];
   readonly sharing: Sharing;
+  /** How long the last backup of each service took, in seconds. */
+  readonly backupSeconds?: ReadonlyMap<string, number>;
 }
 
 export async function observe(desired: DesiredApp, context: DeployContext): Promise<Observed> {
@@ -59,6 +62,7 @@ export async function observe(desired: DesiredApp, context: DeployContext): Prom
     stoodIn,
     usesHolders,
     sharing,
+    backupSeconds,
   ] = await Promise.all([
     withEqualImages(allContainers(context), [...balancers, ...workloads, ...sidecars], engine),
     finishedIds(plainContainers(context), engine),
@@ -70,6 +74,7 @@ export async function observe(desired: DesiredApp, context: DeployContext): Prom
     isStoodIn(context.containers, context),
     supportsHolders(desired, context),
     observeSharing(desired, context),
+    readBackupSeconds(desired, context),
   ]);
   return {
     containers: markLostPeers(markFinished(containers, finished), workloads),
@@ -85,6 +90,7 @@ export async function observe(desired: DesiredApp, context: DeployContext): Prom
     isStoodIn: stoodIn,
     usesHolders,
     sharing,
+    backupSeconds,
   };
 }
 

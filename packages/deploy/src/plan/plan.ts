@@ -14,7 +14,7 @@ import { planFiles } from './files.ts';
 import { planGateway } from './gateway.ts';
 import { planNetworks, sharingNotes } from './networks.ts';
 import type { Observed } from './observe.ts';
-import type { Planning } from './planning.ts';
+import type { Around, Planning } from './planning.ts';
 import { planRestart } from './restart.ts';
 import type { Scheduler } from './scheduler.ts';
 import { planServices } from './services.ts';
@@ -33,7 +33,11 @@ export interface Plan {
 export function plan(
   observed: Observed,
   desired: DesiredApp,
-  { watchMs, scheduler }: { readonly watchMs: number; readonly scheduler?: Scheduler | undefined },
+  {
+    watchMs,
+    scheduler,
+    around = (steps) => steps,
+  }: { readonly watchMs: number; readonly around?: Around; readonly scheduler?: Scheduler | undefined },
 ): Plan {
   if (desired.restore) return asPlan(desired.restore({ observed, scheduler }));
   const {
@@ -68,7 +72,7 @@ export function plan(
     ...networks.first,
     ...(desired.provision ?? []),
     ...(notes.length > 0 ? [{ changes: notes, operations: [] }] : []),
-    ...services,
+    ...around(services, planning),
     ...planSidecars(sidecars, observed),
     ...planRestart(planning),
     ...planTraffic(traffic),

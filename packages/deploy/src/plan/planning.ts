@@ -2,6 +2,7 @@ import type { Names } from '../model/names.ts';
 import type { DesiredApp } from './desired.ts';
 import type { Observed } from './observe.ts';
 import type { Scheduler } from './scheduler.ts';
+import type { Step } from './steps.ts';
 
 /** What all parts of one plan share. */
 export interface Planning {
@@ -11,3 +12,6 @@ export interface Planning {
   readonly watchMs: number;
   readonly names: Names;
 }
+
+/** Adds steps around those that change an app's services. */
+export type Around = (steps: readonly Step[], planning: Planning) => readonly Step[];

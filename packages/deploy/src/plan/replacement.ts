@@ -8,6 +8,9 @@ import { call, namesOf, type Operation, type Starting, type Step } from './steps
 /** A node takes about this long to start, during which the canary is still the only new node in rotation. */
 const HEAD_START_MAX_MS = 2_500;
 
+export const ROLLED_BACK =
+  'The deploy was rolled back: the new nodes were removed, and the previous release is in place.';
+
 /**
  * Replaces nodes batch by batch. No old node is removed until all new ones have served without a fault, so a rollback
  * is possible until the end.
@@ -35,8 +38,7 @@ export function replacement(batches: readonly Batch[], watchMs: number): Step[] 
       operations: [...notices, ...forward(batches, watchMs)],
       rollback: {
         operations: backward(batches),
-        outcome:
-          'The deploy was rolled back: the new nodes were removed, and the previous release is in place.',
+        outcome: ROLLED_BACK,
       },
       cleanup: [concurrently(removals)],
       baseline: batches.flatMap(({ old }) => old),

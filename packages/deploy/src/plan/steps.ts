@@ -11,7 +11,7 @@ import type { Change } from './changes.ts';
 export interface Step {
   /** The lines of the printed plan that begin with this step. */
   readonly changes?: readonly Change[];
-  /** What it does to other apps, for the user to confirm. */
+  /** For the user to confirm. */
   readonly risks?: readonly Risk[];
   readonly operations: readonly Operation[];
   /** Runs if an operation fails. It reverts only what was done. */
@@ -139,6 +139,15 @@ export function announced(changes: readonly Change[], steps: readonly Step[]): S
   return steps.map((step, index) =>
     index === 0 ? { ...step, changes: [...changes, ...(step.changes ?? [])] } : step,
   );
+}
+
+/** Turns steps into one, to which operations can be added before and after them. */
+export function nested(steps: readonly Step[]): Required<Pick<Step, 'changes' | 'risks' | 'operations'>> {
+  return {
+    changes: steps.flatMap(({ changes = [] }) => changes),
+    risks: steps.flatMap(({ risks = [] }) => risks),
+    operations: [{ do: 'together', branches: [steps] }],
+  };
 }
 
 /** The containers that steps create or start, unless they fail. */

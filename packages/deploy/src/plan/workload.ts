@@ -22,6 +22,8 @@ export interface Workload {
   /** Of the node names. By default, the current one. */
   readonly prefix?: string | undefined;
   readonly strategy?: Strategy;
+  /** The app file does not build its image, which may upgrade its data when it starts. */
+  readonly isPulled?: boolean;
   /** Only the number of nodes changes. */
   readonly keepsOutdated?: boolean;
   /** An unfinished deploy has left containers that are up to date, but may never have been ready. */

@@ -41,6 +41,7 @@ const FILE_KEYS: Readonly<Record<string, string>> = {
 /** Rewrites the options and variables in advice as the keys of an app file. */
 export function asFileKeys(advice: string): string {
   return advice
+    .replace(/--ready-limit (\d+)/, '$&, or x-rollcall.ready-timeout: $1s')
     .replace(/-e (ROLLCALL_\w+)=/g, (_, name: string) => `${FILE_KEYS[name] ?? `environment.${name}`}: `)
     .replace(/ROLLCALL_\w+/g, (name) => FILE_KEYS[name] ?? name);
 }

@@ -10,7 +10,7 @@ import { CliError } from '../model/errors.ts';
 import { runsImageServer } from '../model/finishing.ts';
 import { exposedPorts } from '../model/image-config.ts';
 import { readListening } from './listeners.ts';
-import { Streak } from './timeouts.ts';
+import { readyTimeoutFor, Streak } from './timeouts.ts';
 
 const POLL_MS = 300;
 /** Without anything to check, a container that runs for this long has at least accepted its configuration. */
@@ -50,7 +50,8 @@ export async function untilPlainReady(
   expected: PlainExpectation,
   context: DeployContext,
 ): Promise<'ready' | 'finished'> {
-  const { engine, progress, readyTimeoutMs, clock, turn } = context;
+  const { engine, progress, clock, turn } = context;
+  const readyTimeoutMs = await readyTimeoutFor([container], context);
   const { id, node, spec } = container;
   const mayFinish = !expected.mustBeHealthy && (!expected.replacesServer || spec?.extras?.restartPolicy);
   const uptime = new Streak(clock.now);
@@ -77,7 +78,8 @@ export async function untilPlainReady(
   });
   if (outcome) return outcome;
   const late = `${node} did not become ready within ${readyTimeoutMs / 1000} s: ${reason}`;
-  const remedy = 'If it needs more time to start, raise --ready-limit.';
+  const remedy =
+    'If it needs more time to start, raise --ready-limit, or set x-rollcall: { plain: true, ready-timeout: 5m }.';
   if (reason !== NOT_LISTENING)
     throw new CliError('NOT_READY', late, { advice: [...(await lastLines(container, context)), remedy] });
   progress.warn(`${late}. The deploy continues. ${remedy}`);

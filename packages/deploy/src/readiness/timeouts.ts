@@ -1,3 +1,6 @@
+import type { DeployContext } from '../context.ts';
+import { all } from '../model/async.ts';
+import type { FoundContainer } from '../model/container.ts';
 import type { CliErrorCode } from '../model/errors.ts';
 import { msg, suggest, type Text } from '../model/message.ts';
 import { notReadyAdvice } from './advice.ts';
@@ -15,6 +18,24 @@ export interface Exceeded {
   /** The affected nodes. */
   readonly nodes: readonly NotReady[];
   readonly advice: readonly Text[];
+}
+
+/** The longest time that any of these containers may take to become ready. */
+export async function readyTimeoutFor(
+  containers: readonly Pick<FoundContainer, 'spec' | 'imageId'>[],
+  { engine, readyTimeoutMs, hasDefaultTimeout }: DeployContext,
+): Promise<number> {
+  if (!hasDefaultTimeout || containers.length === 0) return readyTimeoutMs;
+  const distinct = new Map(containers.map((each) => [`${each.spec?.service} ${each.imageId}`, each]));
+  const timeouts = await all([...distinct.values()], async ({ spec, imageId }) => {
+    const { readyTimeout, healthcheck } = spec?.extras ?? {};
+    if (readyTimeout) return readyTimeout * 1000;
+    const startPeriodMs =
+      healthcheck?.startPeriodMs ||
+      ((await engine.finishedImage(imageId))?.config.Healthcheck?.StartPeriod ?? 0) / 1e6;
+    return readyTimeoutMs + startPeriodMs;
+  });
+  return Math.max(...timeouts);
 }
 
 /** Measures how long something has been true without a break. */

@@ -18,7 +18,7 @@ import { logExcerpt } from './log-excerpt.ts';
 import { type NotReady, notReady } from './not-ready.ts';
 import type { ReadyTimes } from './ready-times.ts';
 import { RunningWatch } from './running.ts';
-import { WaitTimeouts } from './timeouts.ts';
+import { readyTimeoutFor, WaitTimeouts } from './timeouts.ts';
 import { WatchClock } from './watch-clock.ts';
 
 /** Connecting to a node takes an exec, and over SSH also a session. */
@@ -66,11 +66,11 @@ export async function untilReady(
   context: DeployContext,
   verification?: Verification,
 ): Promise<void> {
-  const { engine, progress, readyTimeoutMs, watchMs, clock } = context;
+  const { engine, progress, watchMs, clock } = context;
   const { forMs = 0, others = [], completing = [], retiring = [] } = verification ?? {};
   const { running, exits } = verification ?? createWatches(context);
   const all = [...others, ...nodes];
-  const limits = new WaitTimeouts(readyTimeoutMs, completing.length > 0 ? watchMs : forMs, clock.now);
+  let limits: WaitTimeouts | undefined;
   const watched = new WatchClock(clock.now);
   const pace = new CheckPace();
   const served = new Set(others);
@@ -118,7 +118,13 @@ export async function untilReady(
     const hasServed = missing.length === 0 && leftMs <= 0;
     if (hasServed && !verification?.responses?.isUndecided) return true;
     const lost = verification ? missing.filter(({ node }) => served.has(node)) : [];
-    const exceeded = limits.exceeded(missing, lost);
+    if (missing.length > 0)
+      limits ??= new WaitTimeouts(
+        await readyTimeoutFor(awaited, context),
+        completing.length > 0 ? watchMs : forMs,
+        clock.now,
+      );
+    const exceeded = limits?.exceeded(missing, lost);
     if (exceeded) {
       const { code, message, nodes: late, advice } = exceeded;
       const first = awaited.find(({ node }) => node === late[0]?.node);

@@ -25,10 +25,12 @@ export interface RecoveryRequest {
   readonly services: readonly string[];
   /** Those of snapshots. Services without one get their newest. */
   readonly ids: readonly string[];
+  readonly isPartial?: boolean;
 }
 
 interface Fill extends Presence {
   readonly snapshot: Snapshot;
+  readonly isPartial?: boolean;
 }
 
 export interface Decision {
@@ -105,7 +107,11 @@ export function decideRecovery(request: RecoveryRequest, situation: Situation): 
       },
     );
   }
-  const fills = filled.map((each) => ({ ...each, snapshot: snapshotFor(each.service, chosen, snapshots) }));
+  const fills = filled.map((each) => ({
+    ...each,
+    snapshot: snapshotFor(each.service, chosen, snapshots),
+    ...(request.isPartial && { isPartial: true }),
+  }));
   const others = data.filter((each) => !filled.includes(each) && latestOf(each, situation));
   const kept = others.filter((each) => !hasRelease && isAppData(each) && each.state === 'present');
   const keeping = kept.map(

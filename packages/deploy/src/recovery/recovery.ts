@@ -92,11 +92,11 @@ export function withData<App extends DesiredApp>(
     return { ...desired, provision: [...givingUp, ...restarting] };
   }
 
-  const targets = fills.flatMap(({ snapshot }) =>
+  const targets = fills.flatMap(({ snapshot, isPartial = false }) =>
     backupsOf(snapshot.service).map((backup) => {
       const isOwner = ({ service }: Workload) =>
         service === snapshot.service && backup.spec.backup.kind !== 'certificates';
-      return { snapshot, backup, workload: workloads.find(isOwner) };
+      return { snapshot, isPartial, backup, workload: workloads.find(isOwner) };
     }),
   );
   // Data that was there before is covered by the journal of the swap, and must not look disposable.

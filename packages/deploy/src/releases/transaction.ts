@@ -26,6 +26,9 @@ import { isUpToDate, NextRelease } from './record.ts';
 import type { Provenance, Release } from './release.ts';
 import { planRestoration, type Restoration } from './restore.ts';
 
+/** The last line of advice after a return to a release. */
+export const RUNS_RELEASE = /^The app runs (release \d+)\.$/;
+
 export interface Deployed {
   readonly cluster: Cluster;
   readonly history: History;

@@ -18,7 +18,7 @@ export interface ProbeRequest {
  *
  * @param env the variables of the node's container
  */
-export function probedUrls(env: Environment): URL[] {
+export function probedUrls(env: Environment, max = ROUTES_MAX): URL[] {
   if (env['ROLLCALL_PORT'] === NO_PORT) return [];
   const routes = routesVariable.parse(env[routesVariable.name] ?? '') ?? routesVariable.fallback;
   if (routes.includes(INTERNAL_ROUTE)) {
@@ -30,7 +30,7 @@ export function probedUrls(env: Environment): URL[] {
     .filter((route) => tcpPortOf(route) === undefined)
     .map((route) => `http://${route.startsWith('/') ? anyHost : ''}${route.replace(/^\*/, 'www')}`)
     .filter((url) => URL.canParse(url))
-    .slice(0, ROUTES_MAX)
+    .slice(0, max)
     .map((url) => new URL(url));
 }
 

@@ -83,18 +83,30 @@ export async function probe(
   url: URL,
   redirects = 0,
 ): Promise<ProbeResult | undefined> {
-  const result = await execProgram(engine, balancer.id, 'node', ['-e', SEND, requestFor(url, target)]);
-  const parsed = v.safeParse(reply, result?.stdout);
-  if (!parsed.success) return undefined;
-  if ('error' in parsed.output)
-    return { isError: true, text: `GET ${url}: no response (${parsed.output.error})` };
-  const { status, location = '' } = parsed.output;
-  const isRedirect = status >= 300 && status < 400 && location !== '' && URL.canParse(location, url.href);
-  const next = isRedirect ? new URL(location, url) : undefined;
+  const response = await sendRequest(engine, balancer, target, url);
+  if (!response) return undefined;
+  if ('error' in response) return { isError: true, text: `GET ${url}: no response (${response.error})` };
+  const { status, next } = response;
   if (next?.hostname === url.hostname && redirects < REDIRECTS_MAX) {
     return await probe(engine, balancer, target, next, redirects + 1);
   }
   return { isError: status >= 500, text: `GET ${url}: ${status}` };
+}
+
+/** Sends one request. `next` is the target of a redirect. @returns undefined as `probe` does */
+export async function sendRequest(
+  engine: Engine,
+  balancer: FoundContainer,
+  target: ProbeTarget,
+  url: URL,
+): Promise<{ error: string } | { status: number; next: URL | undefined } | undefined> {
+  const result = await execProgram(engine, balancer.id, 'node', ['-e', SEND, requestFor(url, target)]);
+  const parsed = v.safeParse(reply, result?.stdout);
+  if (!parsed.success) return undefined;
+  if ('error' in parsed.output) return parsed.output;
+  const { status, location = '' } = parsed.output;
+  const isRedirect = status >= 300 && status < 400 && location !== '' && URL.canParse(location, url.href);
+  return { status, next: isRedirect ? new URL(location, url) : undefined };
 }
 
 function requestFor(url: URL, { address, port, env }: ProbeTarget): string {

@@ -1,4 +1,5 @@
 /** Works out what a restore touches. It only reads. */
+
 import { REPOSITORY_DIRECTORY } from '@rollcall/backup';
 import { runningBackups, runningWorkload } from '../backups/deployed.ts';
 import { backedUpVolumes, dataVolumes } from '../backups/spec.ts';
@@ -11,12 +12,13 @@ import { type FoundContainer, isLive, isPlaceholder } from '../model/container.t
 import { CliError } from '../model/errors.ts';
 import { leavingContainers } from '../model/labels.ts';
 import { msg, suggest } from '../model/message.ts';
-import { isAnonymous, type Mount, volumeSource } from '../model/mounts.ts';
+import { isAnonymous, type Mount, mountOf, volumeSource } from '../model/mounts.ts';
 import { containersOf, serviceContainers, serviceKeys, type Workload } from '../plan/workload.ts';
 import { readyNow } from '../readiness/wait.ts';
 import type { History } from '../releases/history.ts';
 import { type DataOwner, databaseMounts, locationsOf, planParts } from './parts.ts';
 import type { DesiredRestore } from './plan.ts';
+import { describeContainers } from './pruned.ts';
 import type { Part, RestoreRecord, Writer } from './record.ts';
 import type { RestoreTarget } from './stage.ts';
 import { keptName } from './swap.ts';
@@ -64,7 +66,7 @@ export async function desiredRestore(
 
 export function resumedRestore(record: RestoreRecord, cluster: Cluster): DesiredRestore {
   const writers = record.writers.flatMap((writer): WriterWorkload[] => {
-    const workload = runningWorkload(writer.service, cluster);
+    const workload = runningWorkload(writer.service, cluster) ?? writer.containers?.[0];
     const dependsOn = writer.dependsOn.map((service) => ({ service, mustBeHealthy: false }));
     return workload ? [{ ...workload, ...writer, dependsOn }] : [];
   });
@@ -82,10 +84,6 @@ export function requireWorkload(service: string, cluster: Cluster): Workload {
 
 export function repositoryDirectories(backups: readonly Workload[]): string[] {
   return backups.flatMap(({ spec }) => volumeSource(spec.volumes?.[REPOSITORY_DIRECTORY] ?? '') ?? []);
-}
-
-export function mountOf(path: string, source: string): Mount {
-  return { type: source.startsWith('/') ? 'bind' : 'volume', source, path, isWritable: true };
 }
 
 /** Those with the most consistent kind of snapshot come first. The images of the databases must be resolved. */
@@ -110,7 +108,11 @@ export async function ownersOf(
         engine.imageVolumes(imageId),
         engine.imageVariables(imageId),
       ]);
-      return { ...owner, data: databaseMounts({ spec, mounts: owner.data }, { volumes, variables }) };
+      const written = databaseMounts({ spec, mounts: owner.data }, { volumes, variables });
+      const saved = owner.data.filter(
+        (each) => !written.includes(each) && each.path in backedUpVolumes(backup.spec),
+      );
+      return { ...owner, data: [...written, ...saved], onlyFiles: saved };
     },
   );
 }
@@ -165,6 +167,7 @@ async function readWriters(
       nodes: starting.map(({ node }) => node),
       isRequired:
         mustRun || starting.some((each) => (role === 'plain' ? isLive(each) : ready.includes(each))),
+      containers: describeContainers(own),
       wasDown: !own.some(isUp),
       dependsOn: dependsOn.map((each) => each.service),
     };

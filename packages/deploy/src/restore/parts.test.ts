@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { mountOf } from './desired.ts';
+import { mountOf } from '../model/mounts.ts';
 import { type DataOwner, databaseMounts, planParts } from './parts.ts';
 
 function owner(service: string, sources: Record<string, string>, subpaths = {}): DataOwner {

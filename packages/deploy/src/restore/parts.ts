@@ -13,6 +13,8 @@ export interface DataOwner extends Mounting {
   readonly service: string;
   /** Those of its mounts that the snapshot may fill. */
   readonly data: readonly Mount[];
+  /** Those of them to which a database does not write by itself. */
+  readonly onlyFiles?: readonly Mount[];
 }
 
 export const overlaps = (one: string, other: string) =>
@@ -35,12 +37,18 @@ export function locationsOf({ mounts, spec }: Mounting): string[] {
  */
 export function planParts(owners: readonly DataOwner[], reserved: readonly string[]): Part[] {
   const taken = [...reserved, ...owners.flatMap(({ data, spec }) => locationsOf({ mounts: data, spec }))];
-  const parts = owners.flatMap(({ service, spec, mounts, data }) => {
+  const parts = owners.flatMap(({ service, spec, mounts, data, onlyFiles = [] }) => {
     const paths = [...mounts.map(({ path }) => path), ...Object.keys(spec?.extras?.mountedFiles ?? {})];
     return data.map(({ source, path }) => {
       const place = { source, subpath: spec?.extras?.subpaths?.[path] ?? '' };
       const spared = new Set([...inside(path, paths), ...inside(locationOf(place), taken)]);
-      return { service, path, ...place, spared: [...spared] };
+      return {
+        service,
+        path,
+        ...place,
+        spared: [...spared],
+        ...(onlyFiles.some((each) => each.path === path) && { hasOnlyFiles: true }),
+      };
     });
   });
   return parts.filter((part) => parts.find((each) => locationOf(each) === locationOf(part)) === part);

@@ -1,5 +1,7 @@
 /** The steps of a restore. See docs/internals/restore.md. */
+
 import type { SwapReport } from '@rollcall/backup';
+import { BackupHold } from '../backups/operations.ts';
 import { finishJobs } from '../execute/job.ts';
 import type { StepContext } from '../execute/step-context.ts';
 import { isDump } from '../model/built-in.ts';
@@ -7,7 +9,9 @@ import { type Change, otherChange } from '../plan/changes.ts';
 import type { DesiredApp } from '../plan/desired.ts';
 import type { Placement } from '../plan/scheduler.ts';
 import { call, type Operation, type Step } from '../plan/steps.ts';
+import { containersOf } from '../plan/workload.ts';
 import { type Risk, riskyChanges } from '../risks/risk.ts';
+import { keepSecrets } from './pruned.ts';
 import { markRestore, type RestoreRecord, removeScratch } from './record.ts';
 import {
   adoptSnapshots,
@@ -79,6 +83,7 @@ export function planRestore(restore: DesiredRestore, placement: Placement): Step
       call('finish jobs', finishJobs),
       call('stage', async (context) => {
         await markRestore(record, context);
+        await keepSecrets(record, context);
         parts = await stageAll(restore, context);
         if (mode !== 'check') await runSwap('status', { parts, checksSpace: true }, context);
       }),
@@ -105,11 +110,21 @@ export function planRestore(restore: DesiredRestore, placement: Placement): Step
     swapped = await runSwap('apply', { parts, kept: record.kept }, context);
     await removeScratch(context);
   });
+  // A restore test gives way to whoever asks for its node's lock.
+  const postponeTests = call('await backups', async (context) => {
+    const hold = new BackupHold(
+      jobs
+        .filter(({ spec }) => spec.backup)
+        .flatMap((job) => containersOf(job, context.containers))
+        .filter(({ state }) => state === 'running'),
+    );
+    await hold.take(context).finally(() => hold.release());
+  });
   const guard = (operations: Operation[], isRequired: boolean) =>
     isRequired ? operations : tolerating(operations);
   return [
     staging,
-    { operations: stopWriters(jobs, placement), ...undone },
+    { operations: [postponeTests, ...stopWriters(jobs, placement)], ...undone },
     {
       holds,
       operations: [
@@ -119,7 +134,7 @@ export function planRestore(restore: DesiredRestore, placement: Placement): Step
       ],
       ...undone,
       cleanup: [
-        ...adoptSnapshots(record),
+        ...adoptSnapshots(restore, placement),
         ...startWriters(jobs, record.migrates, placement, tolerating),
         call('commit', (context) => commit(record, swapped?.hasKept !== false, context)),
       ],

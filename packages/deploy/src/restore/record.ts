@@ -1,11 +1,14 @@
-/** Records a restore on the server, in a container that never starts, so that any later command can finish it. */
+/** Records a restore on the server, in a marker, so that any later command can finish it. */
+
 import * as v from 'valibot';
 import type { Cluster } from '../cluster/cluster.ts';
+import { setMarker } from '../cluster/markers.ts';
 import type { Overview } from '../cluster/overview/overview.ts';
 import type { DeployContext } from '../context.ts';
 import { all, poll } from '../model/async.ts';
+import type { Spec } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
-import { RESTORE_LABEL } from '../model/labels.ts';
+import { RESTORE_LABEL, specSchema } from '../model/labels.ts';
 import { msg, suggest } from '../model/message.ts';
 
 /** On the containers and volumes that do not outlast a restore. Its value is the cluster's name. */
@@ -23,6 +26,8 @@ const part = v.object({
   subpath: v.string(),
   /** The relative paths that belong to another mount. */
   spared: names,
+  /** A scratch database gets the live mount, read-only. */
+  hasOnlyFiles: v.exactOptional(v.boolean()),
 });
 
 const writer = v.object({
@@ -36,6 +41,18 @@ const writer = v.object({
   /** It only starts with the new data, because its old data may be lost. */
   wasDown: v.optional(v.boolean()),
   dependsOn: names,
+  /** What it takes to create its containers again, because a prune removes stopped ones. */
+  containers: v.optional(
+    v.array(
+      v.object({
+        node: v.string(),
+        slot: v.string(),
+        spec: specSchema as v.GenericSchema<unknown, Spec>,
+        imageId: v.string(),
+        inheritedVolumes: v.record(v.string(), v.string()),
+      }),
+    ),
+  ),
 });
 
 const record = v.object({
@@ -90,9 +107,9 @@ export function rejectDuringRestore(cluster: Cluster, service?: string): void {
 
 export async function markRestore(restore: RestoreRecord, place: Place): Promise<void> {
   const labels = { [RESTORE_LABEL]: JSON.stringify(restore) };
-  if (!(await place.engine.reserve(markerName(place.name), labels)))
+  if (!(await setMarker(markerName(place.name), labels, place)))
     throw new CliError('CLUSTER_TAKEN_OVER', `another restore of ${place.name} has begun`);
-  // `docker container prune` may have removed the record of an earlier one.
+  // Someone may have removed the record of an earlier one.
   await removeScratch(place);
 }
 

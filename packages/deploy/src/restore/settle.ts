@@ -1,6 +1,7 @@
 import { tcpPortOf } from '@rollcall/membership';
 import { runningBackups } from '../backups/deployed.ts';
 import { runBackupProgram } from '../backups/program.ts';
+import { removeMarker } from '../cluster/markers.ts';
 import { isRecoverable, runSteps } from '../execute/execute.ts';
 import { finishJobs } from '../execute/job.ts';
 import type { StepContext } from '../execute/step-context.ts';
@@ -13,6 +14,7 @@ import type { Placement } from '../plan/scheduler.ts';
 import { call, type Operation, type Step } from '../plan/steps.ts';
 import { containersOf } from '../plan/workload.ts';
 import { readyNow } from '../readiness/wait.ts';
+import { recreatePruned } from './pruned.ts';
 import { markerName, type RestoreRecord, removeScratch, SCRATCH_LABEL } from './record.ts';
 import { runSwap } from './swap.ts';
 import { isRouted, splitWriters, startWriters, stopWriters, type WriterWorkload } from './writers.ts';
@@ -57,7 +59,10 @@ export async function resume(restore: Restoring, placement: Placement, context: 
   await finishJobs({ ...context, ...(await context.read()) });
   const { jobs, servers } = splitWriters(writers);
   const start = (group: WriterWorkload[]) => startWriters(group, record.migrates, placement, tolerating);
-  await runSteps([{ operations: [...start(servers), ...adoptSnapshots(record), ...start(jobs)] }], context);
+  await runSteps(
+    [{ operations: [...start(servers), ...adoptSnapshots(restore, placement), ...start(jobs)] }],
+    context,
+  );
   context.progress.note('the interrupted restore was completed');
   await commit(record, hasKept, context);
 }
@@ -66,10 +71,15 @@ export async function resume(restore: Restoring, placement: Placement, context: 
  * Lets this server's backups continue from the restored snapshots. A server that has taken over since the restore began
  * keeps the backups, because its snapshots are newer than `latest`.
  */
-export function adoptSnapshots({ snapshots = [] }: RestoreRecord): Operation[] {
+export function adoptSnapshots(
+  { record: { snapshots = [] }, writers }: Restoring,
+  placement: Placement,
+): Operation[] {
   return snapshots.flatMap(({ service, id, latest }) =>
     tolerating([
-      call('adopt', async (context) => {
+      call('adopt', async (step) => {
+        await recreatePruned(writers, placement, step);
+        const context = { ...step, ...(await step.read()) };
         const backup = runningBackups(context).find(({ spec }) => spec.backup.service === service);
         if (!backup) return;
         const spec = { ...backup.spec, labels: { [SCRATCH_LABEL]: context.name } };
@@ -119,7 +129,7 @@ async function haltSwap(record: RestoreRecord, context: StepContext) {
 
 export async function discard(context: StepContext): Promise<void> {
   await removeScratch(context);
-  await context.engine.remove(markerName(context.name));
+  await removeMarker(markerName(context.name), context);
 }
 
 export async function commit({ kept }: RestoreRecord, hasKept: boolean, context: StepContext): Promise<void> {

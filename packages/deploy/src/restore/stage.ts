@@ -1,8 +1,9 @@
 /** Builds a snapshot's data in scratch volumes, while the app keeps running. */
+
 import { randomBytes } from 'node:crypto';
 import type { Snapshot } from '@rollcall/backup';
 import { runBackupProgram } from '../backups/program.ts';
-import { repositorySpec } from '../backups/spec.ts';
+import { backedUpVolumes, repositorySpec } from '../backups/spec.ts';
 import type { StepContext } from '../execute/step-context.ts';
 import { isDump } from '../model/built-in.ts';
 import type { Environment, Spec } from '../model/container.ts';
@@ -22,11 +23,13 @@ export interface RestoreTarget {
   readonly snapshot: Snapshot;
   /** The service's newest snapshot when this one was chosen. */
   readonly latest?: Snapshot;
+  /** A dump is loaded as far as possible. */
+  readonly isPartial?: boolean;
 }
 
 /** @param parts those of the target's service */
 export async function stage(
-  { workload, backup, snapshot }: RestoreTarget,
+  { workload, backup, snapshot, isPartial }: RestoreTarget,
   parts: readonly Part[],
   context: StepContext,
 ): Promise<{ readonly parts: StagedPart[]; readonly summary: string }> {
@@ -39,9 +42,9 @@ export async function stage(
     return volume;
   };
   const download = await scratch('download');
-  const run = async (
+  const run = async <S extends 'fetch' | 'load'>(
     template: Workload,
-    subcommand: 'fetch' | 'load',
+    subcommand: S,
     args: string[],
     spec: Spec,
     within = context,
@@ -61,14 +64,11 @@ export async function stage(
     [id],
     fetcher,
   );
-  if (!workload || !isDump(snapshot.kind))
-    return {
-      ...fetched,
-      parts: parts.map((part) => ({ ...part, staged: { volume: download, path: part.path } })),
-    };
+  const downloaded = parts.map((part) => ({ ...part, staged: { volume: download, path: part.path } }));
+  if (!workload || !isDump(snapshot.kind)) return { ...fetched, parts: downloaded };
 
   const staged = [];
-  for (const [index, part] of parts.entries())
+  for (const [index, part] of parts.filter(({ hasOnlyFiles }) => !hasOnlyFiles).entries())
     staged.push({ ...part, staged: { volume: await scratch(index), path: '' } });
   const mounts = await scratchMounts(workload.spec, staged, context);
   const login = rootLogin(workload.spec);
@@ -86,10 +86,25 @@ export async function stage(
       volumes: mounts.volumes,
       extras: { ...extras, subpaths: mounts.subpaths, hostConfig: { NetworkMode: `container:${server}` } },
     };
-    return run(backup, 'load', [], loader, { ...context, signal });
+    return run(backup, 'load', isPartial ? ['--partial'] : [], loader, { ...context, signal });
   });
-  await engine.removeVolume(download);
-  return { ...loaded, parts: staged };
+  const { omitted = [] } = loaded;
+  for (const text of omitted) progress.warn(`not restored in ${service}: ${text}`);
+  // The snapshot has the files of the database's other volumes.
+  const report = parts.length > 1 ? await runSwap('inspect', { parts: downloaded }, context) : undefined;
+  const files = downloaded
+    .filter((_, index) => (report?.parts[index]?.staged ?? 'nothing') !== 'nothing')
+    .filter(({ path }) => path in backedUpVolumes(backup.spec));
+  if (files.length === 0) await engine.removeVolume(download);
+  const summary = [
+    loaded.summary,
+    ...files.map(({ path }) => `the files in ${path}`),
+    ...(omitted.length > 0 ? ['some parts were left out'] : []),
+  ];
+  return {
+    summary: summary.join('; '),
+    parts: [...staged.filter(({ path }) => !files.some((each) => each.path === path)), ...files],
+  };
 }
 
 /** Only root can load all views and triggers. If its password is random anyway, the restore chooses it. */
@@ -107,7 +122,7 @@ function rootLogin({ env }: Spec): Environment {
 /** Gives a database scratch volumes for its data, and its other mounts read-only. */
 async function scratchMounts(
   spec: Spec,
-  parts: readonly Required<StagedPart>[],
+  parts: readonly (Part & Required<Pick<StagedPart, 'staged'>>)[],
   context: StepContext,
 ): Promise<ScratchMounts> {
   const report = await runSwap('prepare', { parts }, context);
@@ -140,9 +155,9 @@ export async function withNewData(
   context: StepContext,
 ): Promise<StagedPart[]> {
   const report = await runSwap('inspect', { parts }, context);
-  const filled = parts.filter(({ service, path }, index) => {
+  const filled = parts.filter(({ service, path, staged: from }, index) => {
     const { live = 'nothing', staged = 'nothing' } = report.parts[index] ?? {};
-    if (dumped.includes(service)) return staged === 'directory';
+    if (dumped.includes(service) && !from?.path) return staged === 'directory';
     if (staged === 'nothing' && live !== 'nothing')
       context.progress.done(service, `${path} is not in the backup, and stays as it is`);
     if (staged === 'nothing' || live === 'nothing') return false;
@@ -156,7 +171,8 @@ export async function withNewData(
     );
   });
   const missed = [...dumped, ...parts.map(({ service }) => service)].find(
-    (name) => !filled.some(({ service }) => service === name),
+    (name) =>
+      !filled.some(({ service, staged }) => service === name && !(dumped.includes(name) && staged?.path)),
   );
   if (missed === undefined) return filled;
   throw new CliError('RESTORE_FAILED', `none of the restored data of ${missed} is in one of its volumes`, {

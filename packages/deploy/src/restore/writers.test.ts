@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { Spec } from '../model/container.ts';
+import { mountOf } from '../model/mounts.ts';
 import { foundContainer } from '../model/test-containers.ts';
 import type { Workload } from '../plan/workload.ts';
-import { mountOf } from './desired.ts';
 import { findWriters } from './writers.ts';
 
 function workload(service: string, spec: Partial<Spec> = {}, needs: string[] = []): Workload {

@@ -1,7 +1,10 @@
 /** Finds, stops and starts whatever uses the data that a restore replaces. */
+
 import type { Cluster } from '../cluster/cluster.ts';
 import { retire } from '../execute/displace.ts';
+import { runSteps } from '../execute/execute.ts';
 import { runHook, untilCompleted } from '../execute/job.ts';
+import type { StepContext } from '../execute/step-context.ts';
 import { all } from '../model/async.ts';
 import type { Spec } from '../model/container.ts';
 import { isNamedWorker } from '../model/endpoints.ts';
@@ -15,6 +18,7 @@ import { planStages } from '../plan/stages.ts';
 import { call, type Operation } from '../plan/steps.ts';
 import { containersOf, serviceContainers, type Workload } from '../plan/workload.ts';
 import { locationOf, locationsOf, overlaps } from './parts.ts';
+import { recreatePruned } from './pruned.ts';
 import type { Part, Writer } from './record.ts';
 
 export type WriterWorkload = Workload & Omit<Writer, 'dependsOn'>;
@@ -107,7 +111,11 @@ export function stopWriters(
     return [
       ...(scheduler && containers.length < found.length ? [scheduler.scale(writer.service, 0)] : []),
       call('stop writers', (context) =>
-        retire({ do: 'retire', containers }, { ...context, unlock: keep, relock: keep }),
+        // By name, because a container may have been created again.
+        retire(
+          { do: 'retire', containers: containers.map(({ node }) => ({ node })) },
+          { ...context, unlock: keep, relock: keep },
+        ),
       ),
     ];
   }).reverse();
@@ -119,6 +127,21 @@ export function stopWriters(
  * @param guard wraps the operations of each service and hook
  */
 export function startWriters(
+  ...[writers, migrates, placement, guard]: Parameters<typeof startOperations>
+): Operation[] {
+  const run = async (context: StepContext) => {
+    const operations = startOperations(
+      writers,
+      migrates,
+      await recreatePruned(writers, placement, context),
+      guard,
+    );
+    await runSteps([{ operations }], context);
+  };
+  return writers.length > 0 ? [call('start writers', run)] : [];
+}
+
+function startOperations(
   writers: readonly WriterWorkload[],
   migrates: boolean,
   { observed, scheduler }: Placement,

@@ -7,6 +7,8 @@ export interface Risk {
   readonly kind: 'change' | 'deletion' | 'takeover';
   /** One sentence without a period that states what happens. */
   readonly text: string;
+  /** Lines that show how to avoid it. */
+  readonly advice?: readonly string[];
   /** A script needs --yes for it, even if the app is not protected. */
   readonly needsConsent?: true;
 }

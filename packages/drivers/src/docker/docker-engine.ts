@@ -38,6 +38,8 @@ import { nameHolderOptions, portHolderOptions } from './balancer-ports.ts';
 import { type ContainerDefaults, readContainerDefaults } from './container-defaults.ts';
 import { containerOptions } from './container-options.ts';
 import { createNetwork } from './create-network.ts';
+import type { FindContainer } from './docker-container-files.ts';
+import { DockerContainerFiles } from './docker-container-files.ts';
 import { DockerHostFiles } from './docker-host-files.ts';
 import { DockerImageStore } from './docker-image-store.ts';
 import { containerLog, logLines, timedStdout } from './docker-logs.ts';
@@ -58,6 +60,12 @@ export class DockerEngine extends DockerImageStore implements Engine {
   readonly variables: DockerVariables;
   readonly volumes = new DockerVolumeStore(this.docker, this.host, (create) => this.withAnyImage(create));
   readonly hostFiles = new DockerHostFiles(this.docker, this.host, (create) => this.withAnyImage(create));
+  readonly files = new DockerContainerFiles(
+    this.docker,
+    this.host,
+    (create) => this.withAnyImage(create),
+    (id) => this.findContainer(id),
+  );
   readonly processes = new DockerProcesses(this.docker, this.host);
   /** Cached by image ID and by whether the root filesystem is read-only. */
   readonly #defaults = new Map<string, Promise<ContainerDefaults>>();
@@ -76,6 +84,10 @@ export class DockerEngine extends DockerImageStore implements Engine {
   async containers(): Promise<EngineContainer[]> {
     const all = await this.ask('list its containers', this.docker.listContainers({ all: true }));
     return all.map(asContainer);
+  }
+
+  protected async findContainer(id: string): ReturnType<FindContainer> {
+    return { docker: this.docker, id };
   }
 
   async networks(): Promise<EngineNetwork[]> {

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
-import { pipeline, type Readable } from 'node:stream';
+import type { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import {
   CLUSTER_LABEL,
@@ -13,7 +13,8 @@ import {
 } from '@rollcall/deploy';
 import { type Container, type Docker, firstFileOf } from '@rollcall/docker';
 import type Dockerode from 'dockerode';
-import { extract, type Headers, pack } from 'tar-stream';
+import { type Headers, pack } from 'tar-stream';
+import { eachEntry } from './archive-entries.ts';
 import { engineError } from './engine-error.ts';
 import { statPath } from './path-stat.ts';
 import { COPY_CONTENT, volumeDirectory } from './subpaths.ts';
@@ -202,17 +203,11 @@ async function findEntry(
   container: Container,
   matches: (path: string, header: Headers, content: Readable) => Promise<boolean>,
 ): Promise<string | undefined> {
-  const download = await container.getArchive({ path: CONTENT });
-  return await new Promise((resolve, reject) => {
-    const entries = extract().on('entry', (header, content, next) => {
-      const path = posix.relative(COPY_CONTENT, header.name);
-      matches(path, header, content).then((isMatch) => {
-        content.resume();
-        if (!isMatch) return next();
-        resolve(path);
-        (download as Readable).destroy();
-      }, reject);
-    });
-    pipeline(download, entries, (error) => (error ? reject(error) : resolve(undefined)));
+  let found: string | undefined;
+  await eachEntry(container, CONTENT, async (header, content) => {
+    const path = posix.relative(COPY_CONTENT, header.name);
+    if (await matches(path, header, content)) found = path;
+    return found === undefined;
   });
+  return found;
 }

@@ -10,13 +10,13 @@ import {
   isReleaseName,
   type LogOptions,
   type Overview,
-  readCluster,
   readerWithUnmanagedNodes,
   readOverview,
   type Session,
   type TemplateContainer,
   withUnmanagedNodes,
 } from '@rollcall/deploy';
+import { readWithMarkers } from '@rollcall/deploy/internal';
 import type { ImageHost } from '../images/obtain.ts';
 import { requireImage, requireNodeImage } from '../images/require-image.ts';
 import { nodeImage } from '../images/wrap/node-image.ts';
@@ -37,7 +37,7 @@ export class DockerDriver implements Driver {
   }
 
   async read(): Promise<Cluster> {
-    return { ...(await readCluster(this.#cluster)), hasAppFile: this.#hasAppFile };
+    return { ...(await readWithMarkers(this.#cluster)), hasAppFile: this.#hasAppFile };
   }
 
   async imageFor({ role, spec }: Pick<DesiredContainer, 'role' | 'spec'>): Promise<string> {

@@ -5,7 +5,12 @@ import * as v from 'valibot';
 const pathStat = v.pipe(
   v.string(),
   v.parseJson(),
-  v.object({ size: v.number(), linkTarget: v.optional(v.string(), '') }),
+  v.object({
+    size: v.number() /** As Go's `FileMode`. */,
+    mode: v.optional(v.number(), 0),
+    mtime: v.optional(v.string(), ''),
+    linkTarget: v.optional(v.string(), ''),
+  }),
 );
 
 /** Unlike an exec or a download, this request starts no process on the engine's host. */

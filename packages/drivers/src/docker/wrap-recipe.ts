@@ -42,6 +42,8 @@ export function createRecipe(image: LocalImage, runtime: string, port: AppPort |
     ...(health ? [[`app/${HEALTH_FILE}`, health] as const] : []),
     ...(isBackup ? [[`app/${BASE_WRITES}`, ''] as const] : []),
   ]);
+  const { StartPeriod } = config.Healthcheck ?? {};
+  const startPeriod = StartPeriod ? `--start-period=${Math.ceil(StartPeriod / 1e9)}s ` : '';
   const dockerfile = [
     `FROM ${runtime} AS runtime`,
     `FROM ${ORIGINAL_TAG}`,
@@ -56,7 +58,7 @@ export function createRecipe(image: LocalImage, runtime: string, port: AppPort |
     `LABEL ${ENTRYPOINT_LABEL}="${encodeURIComponent(JSON.stringify(entrypointOf(config)))}"`,
     // This signal is for the container. The app receives the original image's.
     'STOPSIGNAL SIGTERM',
-    'HEALTHCHECK --interval=30s --timeout=4s --retries=2 CMD ["/opt/rollcall/healthcheck"]',
+    `HEALTHCHECK --interval=30s --timeout=4s --retries=2 ${startPeriod}CMD ["/opt/rollcall/healthcheck"]`,
     'ENTRYPOINT ["/opt/rollcall/init"]',
     'CMD []',
   ];

@@ -13,6 +13,13 @@ afterEach(() => {
 class FakeEngine implements Pick<Engine, 'reserve' | 'containers' | 'putFile' | 'readFile' | 'remove'> {
   readonly #all = new Map<string, EngineContainer>();
   readonly #files = new Map<string, string>();
+  readonly claims = new Map();
+  readonly volumes = {
+    list: async () => [...this.claims.values()],
+    ensure: async (volume: { name: string; labels: object }) => void this.claims.set(volume.name, volume),
+    exists: async (name: string) => this.claims.has(name),
+  };
+  removeVolume = async (name: string) => this.claims.delete(name);
   #lastId = 0;
   #onFile: () => void = () => undefined;
 
@@ -86,6 +93,7 @@ it('is free at once when its process was killed on this machine', async () => {
   let label = '';
   await ClusterLock.take(
     {
+      volumes: new FakeEngine().volumes,
       remove: async () => undefined,
       putFile: async () => undefined,
       reserve: async (_name: string, labels: Record<string, string>) => {
@@ -108,6 +116,7 @@ it('is taken over from a suspended machine, whose command is aborted when it con
   await fake.reserve('rollcall.lock.blue', holder({}));
   const lock = await take('up');
   // Simulate a suspension of this process.
+  fake.claims.clear();
   for (const { id } of await fake.containers()) await fake.remove(id);
   await new Promise((resolve) => lock.lost.addEventListener('abort', resolve));
   expect(lock.lost.reason).toMatchObject({ code: 'CLUSTER_TAKEN_OVER' });
@@ -117,4 +126,25 @@ it('does not touch a container with its name that is not a lock', async () => {
   const { fake, take } = setUp();
   await fake.reserve('rollcall.lock.blue', {});
   await expect(take('up')).rejects.toMatchObject({ code: 'NAME_TAKEN' });
+});
+
+it('stays with its holder when a prune removes its container', async () => {
+  const { fake, take } = setUp();
+  vi.useFakeTimers({ toFake: ['performance', 'Date'] });
+  const first = await take('restore');
+  for (const { id } of await fake.containers()) await fake.remove(id);
+  const second = take('deploy');
+  await fake.nextFile();
+  expect((await fake.containers())[0]?.labels['rollcall.lock']).toContain('"restore"');
+  expect(first.lost.aborted).toBe(false);
+  await first.release();
+  await (await second).release();
+  expect([await fake.containers(), fake.claims.size]).toEqual([[], 0]);
+});
+
+it('is taken over from a holder that has died after a prune', async () => {
+  const { fake, take } = setUp();
+  await fake.volumes.ensure({ name: 'claim', labels: holder({}) });
+  await (await take('up')).release();
+  expect(fake.claims.size).toBe(0);
 });

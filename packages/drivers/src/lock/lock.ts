@@ -1,3 +1,4 @@
+import type { VolumeDefinition } from '@rollcall/deploy';
 import {
   CliError,
   type Clock,
@@ -18,6 +19,8 @@ const NAME_PREFIX = lockName('');
 /** Takes the place of a cluster's name in the lock for what all apps share. No cluster can have this name. */
 export const WHOLE_SERVER = '_server';
 
+/** On a claim. Its value is the name of the lock. */
+const CLAIM_LABEL = 'rollcall.lock.claim';
 const HEARTBEAT_FILE = '/pulse';
 
 export interface LockTimes {
@@ -30,6 +33,13 @@ export interface LockTimes {
 }
 
 const TIMES: LockTimes = { heartbeatMs: 3_000, silenceMs: 15_000, retryMs: 400 };
+
+interface Claim {
+  readonly volume: string;
+  /** Those of the container. */
+  readonly name: string;
+  readonly labels: Readonly<Record<string, string>>;
+}
 
 /** The command that wants the lock. */
 export interface LockOptions {
@@ -46,10 +56,15 @@ export interface LockOptions {
  *
  * A killed command leaves the container behind. Commands on the same machine notice that its process has exited, and
  * others notice that its heartbeat has stopped. Heartbeats are counters, so clocks need not agree.
+ *
+ * A prune removes the container too. So the holder also has a claim, which is an empty volume. Others wait for as long as
+ * they would for a heartbeat, in which time the holder creates the container again.
  */
 export class ClusterLock {
   readonly #engine: Engine;
-  readonly #id: string;
+  readonly #claim: Claim;
+  #id: string;
+  #renewal: Promise<void> | undefined;
   readonly #times: LockTimes;
   readonly #released = new AbortController();
   readonly #lost = new AbortController();
@@ -62,17 +77,26 @@ export class ClusterLock {
     const heartbeat = new HeartbeatWatch(engine, times.silenceMs, clock);
     const attempt = async (): Promise<ClusterLock | undefined> => {
       signal.throwIfAborted();
-      const id = await engine.reserve(name, labels);
+      const claims = await engine.volumes.list(`${CLAIM_LABEL}=${name}`);
+      const id = claims.length === 0 ? await engine.reserve(name, labels) : undefined;
       if (id !== undefined) {
         progress.end();
-        return new ClusterLock(engine, id, times, clock);
+        const volume = `${name}.${id.slice(0, 12)}`;
+        const lock = new ClusterLock(engine, id, { volume, name, labels }, times, clock);
+        // A full disk must not block a rollback, and the lock works without its claim.
+        await engine.volumes
+          .ensure({ name: volume, labels: { ...labels, [CLAIM_LABEL]: name } })
+          .catch(() => undefined);
+        return lock;
       }
-      const other = (await engine.containers()).find((each) => each.name === name);
+      const container = (await engine.containers()).find((each) => each.name === name);
+      const other = container ?? claims[0];
       if (other) {
         const holder = holderOf(other);
-        if (hasExited(holder) || (await heartbeat.hasStopped(other))) {
+        if (hasExited(holder) || (await heartbeat.hasStopped(container?.id ?? other.name))) {
+          for (const claim of claims) await engine.removeVolume(claim.name);
           // Remove it by ID, because another waiting command may have taken the name by now.
-          await engine.remove(other.id);
+          if (container) await engine.remove(container.id);
           return await attempt();
         }
         progress.waiting(`\`rollcall ${holder.command}\` (${holder.user}@${holder.host}) to finish`);
@@ -82,9 +106,10 @@ export class ClusterLock {
     return await poll({ clock, signal }, { everyMs: times.retryMs }, attempt);
   }
 
-  private constructor(engine: Engine, id: string, times: LockTimes, clock: Clock) {
+  private constructor(engine: Engine, id: string, claim: Claim, times: LockTimes, clock: Clock) {
     this.#engine = engine;
     this.#id = id;
+    this.#claim = claim;
     this.#times = times;
     void this.#beat(clock);
   }
@@ -97,20 +122,37 @@ export class ClusterLock {
   async release(): Promise<void> {
     this.#released.abort();
     // If the removal fails, the next command notices that this process is gone.
-    await this.#engine.remove(this.#id).catch(() => undefined);
+    await this.#renewal;
+    await Promise.allSettled([this.#engine.removeVolume(this.#claim.volume), this.#engine.remove(this.#id)]);
   }
 
   async #beat(clock: Clock): Promise<void> {
     const { signal } = this.#released;
+    // Unlike the monotonic clock, this one counts the time for which a laptop was suspended.
+    let heardAt = Date.now();
     for (let beat = 1; !this.#lost.signal.aborted; beat += 1) {
       await clock.sleep(this.#times.heartbeatMs, signal).catch(() => undefined);
       if (signal.aborted) return;
       const file = { path: HEARTBEAT_FILE, content: String(beat), mode: 0o444, owner: 0 };
-      await this.#engine.putFile(this.#id, file).catch((error: Error) => {
+      try {
+        await this.#engine.putFile(this.#id, file);
+        heardAt = Date.now();
+      } catch (error) {
         // Other errors are either transient or will also reach the command itself.
-        if (statusOf(error.cause) === 404 && !signal.aborted) this.#lost.abort(takenOver());
-      });
+        if (statusOf((error as Error).cause) !== 404 || signal.aborted) continue;
+        this.#renewal = this.#renew(Date.now() - heardAt).catch(() => undefined);
+        await this.#renewal;
+      }
     }
+  }
+
+  /** After a long silence, an earlier version may have had the lock, and left the claim. */
+  async #renew(silentMs: number): Promise<void> {
+    const { volume, name, labels } = this.#claim;
+    const wasPruned = silentMs < this.#times.silenceMs && (await this.#engine.volumes.exists(volume));
+    const id = wasPruned ? await this.#engine.reserve(name, labels) : undefined;
+    if (id === undefined) this.#lost.abort(takenOver());
+    else this.#id = id;
   }
 }
 
@@ -134,7 +176,7 @@ class HeartbeatWatch {
     this.#timeoutMs = timeoutMs;
   }
 
-  async hasStopped({ id }: EngineContainer): Promise<boolean> {
+  async hasStopped(id: string): Promise<boolean> {
     // The read fails while the lock is being released.
     const file = await this.#engine.readFile(id, HEARTBEAT_FILE).catch(() => undefined);
     const beat = `${id} ${file}`;
@@ -154,7 +196,7 @@ function takenOver(): CliError {
 }
 
 /** @throws CliError `NAME_TAKEN` if the container is not a lock */
-function holderOf({ name, labels }: EngineContainer): Holder {
+function holderOf({ name, labels = {} }: Pick<VolumeDefinition, 'name' | 'labels'>): Holder {
   const holder = parseHolder(labels[LOCK_LABEL]);
   if (holder) return holder;
   throw new CliError(

@@ -50,6 +50,11 @@ export class SwarmDriver extends DockerDriver {
     this.#settings = settings;
     this.#hosts = new HostEngines(engine);
     this.#images = new ImageDelivery(engine, this.#hosts, session);
+    // With a registry, a deploy needs no access to the other hosts, and must not wait for an attempt.
+    engine.engineOf = async (host) => {
+      const { registry, hosts } = await engine.settings();
+      return registry && !hosts ? undefined : await this.#hosts.of(host, 'to look for it');
+    };
     engine.gateway = new SwarmGateway({ engine, hosts: this.#hosts, images: this.#images });
   }
 

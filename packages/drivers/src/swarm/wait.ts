@@ -1,4 +1,5 @@
-import { CheckPace, CliError, clusterContainers, logExcerpt, poll } from '@rollcall/deploy';
+import { CheckPace, CliError, clusterContainers, logExcerpt, poll, specInLabels } from '@rollcall/deploy';
+import { readyTimeoutFor } from '@rollcall/deploy/internal';
 import { isPortTaken } from '../docker/engine-error.ts';
 import type { ServiceContext } from './context.ts';
 import { convergenceOf } from './convergence.ts';
@@ -6,6 +7,7 @@ import type { SwarmState } from './engine/api.ts';
 import type { ServiceSpec, Task } from './engine/objects.ts';
 import {
   asContainer,
+  IMAGE_LABEL,
   labelOf,
   nodeName,
   PREFIX_LABEL,
@@ -32,7 +34,12 @@ export async function untilConverged(
   context: ServiceContext,
   check?: (tasks: readonly Task[]) => Promise<void>,
 ): Promise<void> {
-  const { engine, progress, clock, readyTimeoutMs, watchMs } = context;
+  const { engine, progress, clock, watchMs } = context;
+  const templates = specs.flatMap(({ TaskTemplate }) => {
+    const imageId = labelOf(TaskTemplate, IMAGE_LABEL);
+    return imageId ? [{ imageId, spec: specInLabels(TaskTemplate.ContainerSpec.Labels ?? {}) }] : [];
+  });
+  const readyTimeoutMs = await readyTimeoutFor(templates, context);
   const known = new Set(before.tasks.filter((task) => stateOf(task) === 'exited').map(({ ID }) => ID));
   const stopMs = stopTimeoutMs(specs);
   let last = { summary: '', at: clock.now() };

@@ -162,7 +162,7 @@ export function batchSize<Fallback = undefined>(settings: Omit<ValueHelp<Fallbac
 export const readyTimeout = integer({
   description: 'How long to wait for a node to become ready',
   placeholder: 'SECONDS',
-  fallback: READY_TIMEOUT_SECONDS,
+  defaultText: `x-rollcall.ready-timeout, or ${READY_TIMEOUT_SECONDS} plus the start period`,
   min: 1,
   max: 3600,
 });

@@ -1,3 +1,4 @@
+import type { RestoreTest } from '../../backups/records.ts';
 import type { ComposeOrigin } from '../../model/container.ts';
 import {
   type ContainerState,
@@ -73,6 +74,8 @@ export interface Overview {
       readonly details: readonly Text[];
     };
   }[];
+  /** When a restore of each backup last worked. Only `rollcall ps` sets it. */
+  readonly restoreTests?: readonly RestoreTest[];
   /** The last success of each backup. Absent unless a monitor responds. */
   readonly backups?: readonly { readonly service: string; readonly succeededAt: string | null }[];
 }

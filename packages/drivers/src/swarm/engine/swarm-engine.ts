@@ -1,3 +1,4 @@
+import type { Engine } from '@rollcall/deploy';
 import {
   CLUSTER_LABEL,
   type ContainerCreation,
@@ -20,8 +21,10 @@ import type { ExecConnection } from '@rollcall/docker';
 import { generateGossipKey } from '@rollcall/membership';
 import * as v from 'valibot';
 import type { ContainerDefaults } from '../../docker/container-defaults.ts';
+import type { FindContainer } from '../../docker/docker-container-files.ts';
 import { DockerEngine } from '../../docker/docker-engine.ts';
 import { logLines, timedStdout } from '../../docker/docker-logs.ts';
+import type { SwarmHost } from '../model.ts';
 import { type SwarmSettings, swarmSettings, TASK_LABEL } from '../model.ts';
 import { SwarmApi, type SwarmState } from './api.ts';
 import { likeExec, RemoteCommand, relayCommand } from './control.ts';
@@ -56,8 +59,9 @@ export class SwarmEngine extends DockerEngine {
   readonly store: SwarmStore;
   /** The manager's ID in the Swarm. */
   readonly managerId: string;
-  /** The driver sets it, because it needs the connections to the other hosts. */
+  /** The driver sets these, because they need the connections to the other hosts. */
   gateway?: GatewayRuntime;
+  engineOf?: (host: SwarmHost) => Promise<Engine | undefined>;
   readonly #progress: Progress;
   /** The tasks and the services that have been listed, by ID. */
   readonly #tasks = new Map<string, Task>();
@@ -246,6 +250,16 @@ export class SwarmEngine extends DockerEngine {
   override stdout(id: string, options: StdoutOptions): AsyncIterable<StdoutLine> {
     const local = this.#containerId(id);
     return local ? super.stdout(local, options) : timedStdout(this.#remoteLog(id), this.host, options);
+  }
+
+  protected override async findContainer(id: string): ReturnType<FindContainer> {
+    const local = this.#containerId(id);
+    if (local) return await super.findContainer(local);
+    const task = this.#tasks.get(id);
+    const remote = task?.Status.ContainerStatus?.ContainerID;
+    const host = (await this.lastState()).hosts.find((each) => each.id === task?.NodeID);
+    const engine = remote && host && stateOf(task) === 'running' && (await this.engineOf?.(host));
+    return remote && engine instanceof DockerEngine ? { docker: engine.docker, id: remote } : undefined;
   }
 
   /** The ID by which the manager's own engine knows a container; undefined if it does not. */

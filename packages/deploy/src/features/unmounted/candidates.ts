@@ -1,0 +1,151 @@
+/** Tells an app's data from the other files that its container has written. It does no I/O. */
+
+import { posix } from 'node:path';
+import type { FileChanges } from '../../engine/container-files.ts';
+import { isBelow } from '../../model/mounts.ts';
+
+/**
+ * What makes a file data: `marker` and `upload` are data by their paths. `late` is if it was written after the app's
+ * start, and any file is if it has a database's signature.
+ */
+const HINTS = ['marker', 'database', 'upload', 'late', 'unknown'] as const;
+
+export interface Candidate {
+  readonly path: string;
+  readonly hint: (typeof HINTS)[number];
+}
+
+/** A place with data. */
+export interface Location {
+  readonly kind: 'database' | 'files';
+  readonly path: string;
+  /** It is one file among the app's code, where no volume can be mounted. */
+  readonly isLoose: boolean;
+}
+
+const anyOf = (words: string) => `(${words.trim().split(/\s+/).join('|')})`;
+const extension = (words: string) => new RegExp(`\\.${anyOf(words)}$`, 'i');
+const directory = (words: string) => new RegExp(`/${anyOf(words)}(?=/)`, 'i');
+
+const SYSTEM = new RegExp(
+  `^/${anyOf(`run(?!/rollcall/home/) var/(run|lock|spool) dev proc sys (opt|etc)/rollcall etc/(ssl|pki|alternatives)
+    (usr/(local/)?)?(s?bin|lib(64)?|libexec|include) usr/share/(doc|man|fonts|icons|locale|mime|pixmaps|zoneinfo)
+    var/lib/(apt|dpkg|rpm|dnf|nginx|apache2|php|postfix|clamav)`)}(/|$)`,
+);
+const TRANSIENT =
+  directory(`[._]*te?mp ([^/]*[._-]|__py)?caches?_* logs? (flask_)?sessions? storage/(framework|debugbar)
+  node_modules (site|dist)-packages vendor go/pkg thumb(nail)?s (google-)?chrom(e|ium) libreoffice matplotlib nltk_data
+  \\.(next|nuxt|output|svelte-kit|npm|yarn|pnpm-store|bun|deno|bundle|gem|m2|gradle|cargo|nuget|dotnet|venv|git|pm2|pki|mozilla)`);
+const TRANSIENT_FILE =
+  /(\.(log(\.[\w-]+)*|pid|sock|lock|tmp|pyc)|-(shm|journal)|\/(celerybeat-schedule[^/]*|\.coverage|core)|cache\.(db|sqlite3?)(-wal)?)$/i;
+const CODE =
+  extension(`(html?|css|[cm]?js|svg|json|xml)(\\.(gz|br))? scss map [jt]sx? vue php py rb sh class jar so beam
+  [mp]o woff2? [ot]tf eot ico wasm conf cnf cfg ini toml ya?ml env pem crt key pub`);
+const ASSET = extension('css [cm]?js html?');
+const ASSET_DIRECTORY = directory('static(files|_root)? assets dist build packs _next themes plugins');
+const UPLOAD_DIRECTORY = directory('[\\w-]*upload(s|ed)?(_?files)? attachments');
+const STORAGE_DIRECTORY = directory('media(files|_root)? storage avatars user[_-]?(files|content)');
+const DATA_DIRECTORY = directory('[._]?data db files documents');
+const DOCUMENT = extension('jpe?g png gif webp avif heic pdf docx? xlsx? pptx? od[tsp] mp[34] mov webm wav');
+const DATABASE_NAME = extension('(db|sqlite)3?(-wal)? duckdb rdb mdb bolt');
+/** PostgreSQL, InnoDB, MongoDB, LevelDB and RocksDB, Redis, and Lucene keep a directory with one of these. */
+const MARKER = /\/(PG_VERSION|ibdata1|WiredTiger|MANIFEST-\d+|appendonly\.aof[^/]*|segments_[\da-z]+)$/;
+const JSON_DATABASE = /\/db\.json$/;
+/** An image may bring these, but they hold no code. */
+const DEDICATED = /^\/var\/lib\/.|\/(([\w-]*[._])?data|storage|instance|sqlite)$/i;
+
+/** The offsets and bytes of SQLite and its write-ahead log, Redis, H2, DuckDB, Bolt and LMDB. */
+const SIGNATURES = [
+  [0, 'SQLite format 3\0'],
+  [0, '\x37\x7f\x06\x82'],
+  [0, '\x37\x7f\x06\x83'],
+  [0, 'REDIS00'],
+  [0, 'H:2,'],
+  [8, 'DUCK'],
+  [16, '\xed\xda\x0c\xed'],
+  [16, '\xde\xc0\xef\xbe'],
+] as const;
+
+export function hasDatabaseSignature(head: Buffer): boolean {
+  return SIGNATURES.some(
+    ([offset, bytes]) => head.toString('latin1', offset, offset + bytes.length) === bytes,
+  );
+}
+
+export const isDocument = (path: string) => DOCUMENT.test(path);
+export const isWithin = (path: string, outer: string) => outer === '/' || isBelow(`${path}/`, outer);
+
+/**
+ * @param skipped the mounts, and the paths that the user has declared disposable
+ * @returns the most likely first
+ */
+export function findCandidates(changes: FileChanges, skipped: readonly string[]): Candidate[] {
+  const directories = new Set([...changes.keys()].map(posix.dirname));
+  const paths = [...changes.keys()].filter(
+    (path) =>
+      !directories.has(path) &&
+      !(SYSTEM.test(path) || TRANSIENT.test(path) || TRANSIENT_FILE.test(path)) &&
+      !skipped.some((each) => isWithin(path.replace(/-wal$/, ''), each)),
+  );
+  const inImage = (path: string): string =>
+    changes.get(path) && path !== '/' ? inImage(posix.dirname(path)) : path;
+  const built = new Set(paths.filter((path) => ASSET.test(path)).map(inImage));
+  const rank = ({ hint, path }: Candidate) => 2 * HINTS.indexOf(hint) + Number(posix.extname(path) === '');
+  return paths
+    .flatMap((path) => {
+      const hint = hintOf(path, built.has(inImage(path)));
+      return hint ? [{ path, hint }] : [];
+    })
+    .sort((a, b) => rank(a) - rank(b) || (a.hint === 'upload' ? -1 : 1) * (a.path.length - b.path.length));
+}
+
+/** @param isBuilt scripts, styles or pages were written next to it */
+function hintOf(path: string, isBuilt: boolean): Candidate['hint'] | undefined {
+  if (MARKER.test(path) || JSON_DATABASE.test(path)) return 'marker';
+  if (DATABASE_NAME.test(path)) return 'database';
+  if (/\/(\.[^/]*|index\.(html|php))$/.test(path)) return undefined;
+  const isAsset = isBuilt && ASSET_DIRECTORY.test(path);
+  // Libraries have directories such as `uploads` too, but deeper than `static/uploads`.
+  if (
+    UPLOAD_DIRECTORY.test(path) &&
+    (!isAsset || /\/static\/uploads\//.test(path)) &&
+    !/\.(php|py|js)$/.test(path)
+  )
+    return 'upload';
+  if (isAsset) return DOCUMENT.test(path) ? 'late' : undefined;
+  if (CODE.test(path)) return DATA_DIRECTORY.test(path) && /\.json$/.test(path) ? 'late' : undefined;
+  if (STORAGE_DIRECTORY.test(path) || (DOCUMENT.test(path) && !isBuilt)) return 'upload';
+  return DOCUMENT.test(path) || DATA_DIRECTORY.test(path) ? 'late' : 'unknown';
+}
+
+/** The directory on which a volume would keep a file, or else the file itself. */
+export function locate(file: string, kind: Location['kind'], changes: FileChanges): Location {
+  const named = [UPLOAD_DIRECTORY, STORAGE_DIRECTORY].flatMap((pattern) => {
+    const match = pattern.exec(file);
+    return match ? [file.slice(0, match.index + match[0].length)] : [];
+  });
+  const [outermost] = named.sort();
+  if (outermost) return { kind, path: outermost, isLoose: false };
+  const parent = posix.dirname(file);
+  const isTop = /^(\/[^/]*|\/home\/[^/]+|.*\/(app|src|html|www|public|static))$/.test(parent);
+  if (!(changes.get(parent) || DEDICATED.test(parent) || (!isTop && (kind === 'files' || MARKER.test(file)))))
+    return { kind, path: file.replace(/-wal$/, ''), isLoose: true };
+  // Uploads are often sorted by date, or by the start of a hash.
+  return {
+    kind,
+    path: kind === 'files' ? parent.replace(/(?<=.)(\/[\da-f-]+)+$/, '') : parent,
+    isLoose: false,
+  };
+}
+
+/** Where a volume receives a location's data. */
+export function volumePathFor({ path, isLoose }: Location): string {
+  return isLoose ? posix.join(path, '../data') : path;
+}
+
+/** An SQLite database is incomplete without its log. */
+export function pathsOf({ kind, path, isLoose }: Location): string[] {
+  return isLoose && kind === 'database'
+    ? ['', '-wal', '-journal', '.wal'].map((suffix) => path + suffix)
+    : [path];
+}

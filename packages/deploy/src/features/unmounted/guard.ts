@@ -1,0 +1,130 @@
+/** Keeps a plan from silently deleting the data that containers hold outside their mounts. */
+
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { DeployContext } from '../../context.ts';
+import { isRecoverable } from '../../execute/execute.ts';
+import type { StepContext } from '../../execute/step-context.ts';
+import { all } from '../../model/async.ts';
+import type { FoundContainer } from '../../model/container.ts';
+import { CliError } from '../../model/errors.ts';
+import { serviceChanges } from '../../plan/changes.ts';
+import type { CheckedPlan } from '../../plan/checked-plan.ts';
+import type { DesiredApp } from '../../plan/desired.ts';
+import type { Plan } from '../../plan/plan.ts';
+import type { Around } from '../../plan/planning.ts';
+import type { Placement } from '../../plan/scheduler.ts';
+import type { Step } from '../../plan/steps.ts';
+import { call } from '../../plan/steps.ts';
+import { riskyChanges } from '../../risks/risk.ts';
+import type { Examined } from './examine.ts';
+import { examine } from './examine.ts';
+import { keepCopy } from './keep.ts';
+import { aroundMoves, findMoves, movedLocations, withMovedVolumes } from './moves.ts';
+import { lossRisks, relocationRisks } from './risks.ts';
+
+/** A command plans again after it has shipped its images, from the same snapshot. */
+const examinations = new WeakMap<Cluster['all'], Map<string, Promise<Examined | CliError>>>();
+
+/** @param replan plans again, with a step around the changes of the services */
+export async function guardUnmountedData(
+  planned: CheckedPlan,
+  placement: Placement,
+  replan: (desired: DesiredApp, around: Around) => Plan,
+  context: DeployContext,
+): Promise<CheckedPlan> {
+  const { engine } = context;
+  const { files } = engine;
+  const { desired } = planned;
+  // A preview's data is temporary, and `down --volumes` asks for the deletion.
+  if (!files || desired.previewOf || desired.teardown?.deletesVolumes) return planned;
+  const disposableOf = ({ service, spec }: FoundContainer) =>
+    [spec, desired.workloads?.find((each) => each.service === service)?.spec].flatMap(
+      (each) => each?.extras?.disposable ?? [],
+    );
+  const read = (container: FoundContainer) =>
+    examine(container, disposableOf(container), files, engine).catch((error: unknown) =>
+      isRecoverable(error) ? error : Promise.reject(error),
+    );
+  const known = examinations.get(context.all) ?? new Map<string, ReturnType<typeof read>>();
+  examinations.set(context.all, known);
+  const removed = removedContainers(planned, placement).filter((each) => !disposableOf(each).includes('/'));
+  const results = await all(removed, async (container) => {
+    const reading = known.get(container.id) ?? read(container);
+    known.set(container.id, reading);
+    return { container, result: await reading };
+  });
+  const examined = results.flatMap(({ result }) => (result instanceof CliError ? [] : [result]));
+  const suspects = results.filter(({ result }) => result instanceof CliError || result.locations.length > 0);
+  const moves = await findMoves(examined, desired, context);
+  if (suspects.length + moves.length === 0) return planned;
+
+  const withoutMoved = (now: Examined): Examined => {
+    const moved = examined
+      .filter(({ container }) => container.id === now.container.id)
+      .flatMap((each) => moves.flatMap((move) => movedLocations(move, each)));
+    return {
+      ...now,
+      locations: now.locations.filter(({ path }) => !moved.some((each) => each.path === path)),
+    };
+  };
+  const risks = [
+    ...results.flatMap(({ container, result }) =>
+      result instanceof CliError
+        ? riskyChanges([`${container.node} may have data outside its volumes: ${result.message}`])
+        : [],
+    ),
+    ...(await lossRisks(examined.map(withoutMoved), desired, files)),
+    ...moves.flatMap(relocationRisks),
+  ];
+  // The app has kept writing since the plan.
+  const beforeRemoval = async ({ id }: FoundContainer, step: StepContext) => {
+    const suspect = suspects.find(({ container }) => container.id === id);
+    if (!suspect) return;
+    const found = [await read(suspect.container), suspect.result].find(
+      (each): each is Examined => !(each instanceof CliError),
+    );
+    if (found) await keepCopy(withoutMoved(found), files, step);
+  };
+  // A scheduler removes its containers by itself, so theirs are copied while they run.
+  const operations = suspects
+    .filter(({ container }) => placement.scheduler?.owns(container))
+    .map(({ container }) => call('keep files', (step) => beforeRemoval(container, step)));
+  const moving = moves.length > 0 ? withMovedVolumes(desired, moves) : desired;
+  const { steps, changes } =
+    moves.length > 0
+      ? replan(moving, (main, planning) => aroundMoves(main, moves, files, planning))
+      : planned;
+  return { ...planned, desired: moving, changes, steps: [{ risks, operations }, ...steps], beforeRemoval };
+}
+
+function removedContainers(
+  { steps, changes, desired }: CheckedPlan,
+  { observed, scheduler }: Placement,
+): FoundContainer[] {
+  const ids = new Set(removedIn(steps));
+  const isRescheduled = (container: FoundContainer) =>
+    scheduler?.owns(container) &&
+    ((desired.teardown && desired.teardown.service === undefined) ||
+      serviceChanges(changes).some(
+        ({ service, action, count, countBefore }) =>
+          service === container.service &&
+          (count < countBefore || action === 'replace' || action === 'restart'),
+      ));
+  return [...observed.containers, ...observed.leaving]
+    .filter((each) => ids.has(each.id) || isRescheduled(each))
+    .filter(
+      ({ role, state, spec }) =>
+        role !== 'balancer' &&
+        state !== 'created' &&
+        !(spec?.isBuiltIn || spec?.isJob || spec?.app || spec?.readOnly),
+    );
+}
+
+function removedIn(steps: readonly Step[]): string[] {
+  return steps
+    .flatMap(({ operations, cleanup = [] }) => [...operations, ...cleanup])
+    .flatMap((operation) => {
+      if (operation.do === 'together') return operation.branches.flatMap(removedIn);
+      return operation.do === 'remove' ? operation.containers.flatMap(({ id }) => id ?? []) : [];
+    });
+}

@@ -1,0 +1,106 @@
+/** The marked steps for data outside volumes, with the lines that would keep it. */
+
+import { posix } from 'node:path';
+import { dataVolumes } from '../../backups/spec.ts';
+import type { ContainerFiles } from '../../engine/container-files.ts';
+import { all } from '../../model/async.ts';
+import type { Spec } from '../../model/container.ts';
+import { abbreviate, INLINE_ITEMS_MAX } from '../../model/message.ts';
+import type { DesiredApp } from '../../plan/desired.ts';
+import type { Risk } from '../../risks/risk.ts';
+import { riskyChanges } from '../../risks/risk.ts';
+import type { Location } from './candidates.ts';
+import { isWithin, volumePathFor } from './candidates.ts';
+import type { Examined } from './examine.ts';
+import { KEPT_BYTES_MAX, KEPT_SIZE_TEXT, printablePath } from './keep.ts';
+import type { Move } from './moves.ts';
+import { belongsIn, movedLocations } from './moves.ts';
+
+/** One risk for each service. */
+export async function lossRisks(
+  examined: readonly Examined[],
+  { workloads = [] }: DesiredApp,
+  files: ContainerFiles,
+): Promise<Risk[]> {
+  const losing = examined.filter(({ locations }) => locations.length > 0);
+  const services = [...new Set(losing.flatMap(({ container }) => container.service ?? []))];
+  return await all(services, async (service): Promise<Risk> => {
+    const own = losing.filter(({ container }) => container.service === service);
+    const locations = [
+      ...new Map(own.flatMap((each) => each.locations).map((each) => [each.path, each])).values(),
+    ];
+    const isTooLarge = (await all(own, ({ container }) => files.writtenBytes(container.id))).some(
+      (bytes) => bytes > KEPT_BYTES_MAX,
+    );
+    const copy = isTooLarge
+      ? `only the first ${KEPT_SIZE_TEXT} is copied to a separate volume`
+      : `a copy of up to ${KEPT_SIZE_TEXT} stays in a separate volume`;
+    const { spec, role } = workloads.find((each) => each.service === service) ?? own[0]?.container ?? {};
+    return {
+      kind: 'change',
+      text: `${service} loses the data outside its volumes: ${abbreviate(locations.map(locationText))}; ${copy}`,
+      advice: adviceFor(service, locations.slice(0, INLINE_ITEMS_MAX), spec, role === 'plain'),
+      ...(isTooLarge && { needsConsent: true }),
+    };
+  });
+}
+
+/** Only the user can tell whether the new release looks there. */
+export function relocationRisks(move: Move): Risk[] {
+  const loose = move.from
+    .flatMap((each) => movedLocations(move, each))
+    .filter(({ path }) => !isWithin(path, move.path));
+  const paths = abbreviate([...new Set(loose.map(({ path }) => printablePath(path)))]);
+  return riskyChanges(
+    paths
+      ? [`${paths} moves to ${move.path}, where the new release of ${move.service} must look for it`]
+      : [],
+  );
+}
+
+function locationText({ kind, path, isLoose }: Location): string {
+  const [file, directory] =
+    kind === 'database' ? ['the database', 'a database in'] : ['the file', 'files in'];
+  return `${isLoose ? file : directory} ${printablePath(path)}`;
+}
+
+function adviceFor(
+  service: string,
+  locations: readonly Location[],
+  spec: Spec | undefined,
+  isPlain: boolean,
+): string[] {
+  const taken = Object.entries(dataVolumes(spec ?? {})).filter(([path]) =>
+    locations.some((each) => belongsIn(each, path)),
+  );
+  const notes = taken.map(
+    ([, source]) =>
+      `${source} does not receive this data. Only a whole, empty directory does, and only one container's database.`,
+  );
+  const free = locations.filter((each) => !taken.some(([path]) => belongsIn(each, path)));
+  if (free.length === 0) return notes;
+  const paths = [...new Set(free.map(volumePathFor))];
+  const nameOf = (path: string) => `${service}${path}`.replace(/[^\w]+/g, '-');
+  const mounts = paths.map((path) => printablePath(`${nameOf(path)}:${path}`));
+  const relocations = free
+    .filter(({ isLoose }) => isLoose)
+    .map(
+      (each) =>
+        `Also configure the app to use ${printablePath(posix.join(volumePathFor(each), posix.basename(each.path)))}.`,
+    );
+  if (!spec?.isFromFile)
+    return [
+      ...notes,
+      `To keep it, deploy with ${mounts.map((each) => `-v ${each}`).join(' ')}.`,
+      ...relocations,
+    ];
+  const disposable = `${isPlain ? 'plain: true, ' : ''}disposable: [${free.map(({ path }) => printablePath(path)).join(', ')}]`;
+  return [
+    ...notes,
+    'To keep it, add these lines to the Compose file. The deploy then moves the data into the new volumes.',
+    ...['  services:', `    ${service}:`, '      volumes:', ...mounts.map((each) => `        - ${each}`)],
+    ...['  volumes:', ...paths.map((path) => `    ${nameOf(path)}:`)],
+    ...relocations,
+    `If you do not need it, add this to ${service}: x-rollcall: { ${disposable} }`,
+  ];
+}
