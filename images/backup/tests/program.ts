@@ -28,7 +28,13 @@ export async function shell(container: TestContainer, script: string, ...args: s
 /** An idle container, in which a test runs the backup program. */
 export class Program {
   readonly container: TestContainer;
-  #config: Partial<BackupConfig> = { app: 'shop', service: 'db', keep: {}, restoreTest: 'never', source: { kind: 'volumes' } };
+  #config: Partial<BackupConfig> = {
+    app: 'shop',
+    service: 'db',
+    keep: {},
+    restoreTest: 'never',
+    source: { kind: 'volumes' },
+  };
 
   private constructor(container: TestContainer) {
     this.container = container;

@@ -46,6 +46,13 @@ export class WebhookInbox {
     expect(this.#unread.splice(0)).toEqual(patterns.map((each) => expect.stringMatching(each)));
   }
 
+  /** Waits for a message, whichever others arrive. */
+  async find(pattern: RegExp): Promise<void> {
+    await until(`${pattern}`, () => this.#unread, {
+      accept: (all) => all.some((each) => pattern.test(each)),
+    });
+  }
+
   /** Waits for enough of the monitor's checks to report an outage, as counted by its heartbeats. */
   async expectSilence(): Promise<void> {
     const before = this.heartbeats;

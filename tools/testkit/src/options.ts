@@ -33,6 +33,7 @@ export interface ContainerOptions {
   readonly memory?: number;
   readonly capAdd?: readonly string[];
   readonly capDrop?: readonly string[];
+  readonly securityOptions?: readonly string[];
   /**
    * Grants root privileges on the host, for example to run a nested engine. Unlike `docker run --privileged`,
    * it omits CAP_SYS_RESOURCE, which a host that is itself a container often lacks.
@@ -89,6 +90,7 @@ export function createOptions(
       Memory: options.memory ?? 0,
       CapAdd: [...(options.capAdd ?? [])],
       CapDrop: [...(options.capDrop ?? [])],
+      SecurityOpt: [...(options.securityOptions ?? [])],
       ...(options.privileged && PRIVILEGED),
       Ulimits: Object.entries(options.ulimits ?? {}).map(([Name, limit]) => ({
         Name,

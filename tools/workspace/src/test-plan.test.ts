@@ -9,7 +9,7 @@ import { nightlyShards, planTestRuns } from './test-plan.js';
 import { BUDGETS, CORE, EXCLUSIVE, SAFETY } from './test-tiers.js';
 
 async function engineFiles(...args: string[]): Promise<string[]> {
-  const { afterBuild } = planTestRuns(args);
+  const { afterBuild } = planTestRuns(args) as { afterBuild: string[] };
   const vitest = join(workspace, 'node_modules/.bin/vitest');
   const { stdout } = await promisify(execFile)(vitest, ['list', ...afterBuild, '--filesOnly'], {
     cwd: workspace,
@@ -39,9 +39,11 @@ it('keeps each tier within its budget, by the recorded durations', () => {
 });
 
 it('runs the unit tests in every tier but the nightly one', () => {
-  expect(planTestRuns(['--bail=1']).duringBuild).toEqual(['--project=unit', '--bail=1']);
+  expect(planTestRuns(['--bail=1'])).toHaveProperty('duringBuild', ['--project=unit', '--bail=1']);
   expect(planTestRuns(['--tier=ci'])).toHaveProperty('duringBuild');
-  expect(planTestRuns(['--shard=2'])).toEqual({ afterBuild: [...nightlyShards()[1], '--project=!unit'] });
+  expect(planTestRuns(['--shard=2'])).toEqual({
+    afterBuild: [...(nightlyShards()[1] ?? []), '--project=!unit'],
+  });
 });
 
 it.each(['tools/e2e', '--project=haproxy', '-t drain'])('selects %s from all tiers', (line) => {

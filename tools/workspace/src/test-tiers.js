@@ -23,6 +23,7 @@ export const SAFETY = testFiles({
     'prune-records',
     'recovery',
     'restore-tests',
+    'routes-after-deploy',
     'unmounted-data',
   ],
   'tools/simulator': ['engine-contract'],
