@@ -75,7 +75,9 @@ it('loads MariaDB grants on what was dropped later, and runs no event in the tes
 });
 
 it("backs up MariaDB with a random root password and a routine of root's", async () => {
-  const init = 'CREATE FUNCTION twice(n int) RETURNS int DETERMINISTIC RETURN 2 * n;';
+  // MySQL, and MariaDB before 11.3, have no such privilege.
+  const init =
+    'CREATE FUNCTION twice(n int) RETURNS int DETERMINISTIC RETURN 2 * n; REVOKE SHOW CREATE ROUTINE ON shop.* FROM app;';
   const live = await start('mysql', { ...SHOP, MARIADB_RANDOM_ROOT_PASSWORD: '1' }, init);
   await live.sql(
     "CREATE TABLE t AS SELECT 21 n; CREATE VIEW v AS SELECT twice(n) FROM t; CREATE PROCEDURE own()\nSELECT 'a\\\\b'",

@@ -165,14 +165,17 @@ static void start_at_once(const char *service) {
   if (unlink(path) != 0) fail(path);
 }
 
-/* Whether something is mounted at a path or below it. */
-static int has_mount(const char *path) {
+/* Whether something is mounted at a path or below it. With `is_state`, it must be writable and in a hidden entry. */
+static int has_mount(const char *path, int is_state) {
   FILE *table = setmntent("/proc/self/mounts", "re");
   if (!table) fail("/proc/self/mounts");
   size_t length = strlen(path);
   int is_found = 0;
-  for (struct mntent *each; !is_found && (each = getmntent(table));)
-    is_found = !strncmp(each->mnt_dir, path, length) && strchr("/", each->mnt_dir[length]);
+  for (struct mntent *each; !is_found && (each = getmntent(table));) {
+    if (strncmp(each->mnt_dir, path, length)) continue;
+    const char *rest = each->mnt_dir + length;
+    is_found = is_state ? !strncmp(rest, "/.", 2) && hasmntopt(each, MNTOPT_RW) : *rest == '/' || *rest == '\0';
+  }
   endmntent(table);
   return is_found;
 }
@@ -180,7 +183,7 @@ static int has_mount(const char *path) {
 /* Caches are what a writable home is for, so the read-only ones from the image's build are left out. */
 static void link_from_home(const char *path, const char *name) {
   char link[PATH_MAX];
-  if ((!strcmp(name, ".cache") || !strcmp(name, ".npm")) && !has_mount(path)) return;
+  if ((!strcmp(name, ".cache") || !strcmp(name, ".npm")) && !has_mount(path, 0)) return;
   snprintf(link, sizeof link, HOME "/%s", name);
   if (symlink(path, link) != 0 && errno != EEXIST) fail(link);
 }
@@ -191,7 +194,7 @@ static void link_from_root(const char *path, const char *name) {
   for (int at = 0; system[at]; at++) {
     if (!strcmp(name, system[at])) return;
   }
-  if (has_mount(path + 1)) link_from_home(path + 1, name);
+  if (has_mount(path + 1, 0)) link_from_home(path + 1, name);
 }
 
 /*
@@ -203,7 +206,7 @@ static void provide_home(void) {
   char home[PATH_MAX];
   if (given && access(given, W_OK | X_OK) == 0) return;
   int exists = given && realpath(given, home), is_root = exists && !strcmp(home, "/");
-  if (exists && !is_root && has_mount(home)) return;
+  if (exists && !is_root && has_mount(home, 1)) return;
   mkdir(HOME, 0700);
   if (exists) each_entry(home, is_root ? link_from_root : link_from_home);
   setenv("HOME", HOME, 1);

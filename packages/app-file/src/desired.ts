@@ -29,7 +29,7 @@ import {
   type Workload,
 } from '@rollcall/deploy';
 import { type ImageHost, multiHostRules } from '@rollcall/drivers';
-import { backupCoverage } from './backup/problems.ts';
+import { backupCoverage } from './backup/coverage.ts';
 import { balancerSpecs, desiredAppBalancers } from './balancers.ts';
 import { builtInWorkloads } from './built-in.ts';
 import { EXTENSION } from './file/extension.ts';

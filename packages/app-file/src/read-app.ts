@@ -4,6 +4,7 @@ import { readFile } from 'node:fs/promises';
 import {
   type BuildRecord,
   CliError,
+  jobVariables,
   NO_PORT,
   type Progress,
   type Provenance,
@@ -16,7 +17,6 @@ import { compileApp } from './file/compile.ts';
 import { EXTENSION, extensionOf, runsAsNodes } from './file/extension.ts';
 import type { Problem } from './file/problems.ts';
 import type { Project } from './file/project.ts';
-import { ambiguousSchedules } from './file/schedule.ts';
 import { mappingAt } from './file/values.ts';
 import { parseWritten } from './file/yaml.ts';
 import { type ConfigMount, type DataMount, placeMounts } from './mounts/place.ts';
@@ -175,4 +175,23 @@ export interface LoadedApp {
   readonly checkout: Checkout | undefined;
   readonly provenance: Provenance;
   readonly builds: readonly BuildRecord[];
+}
+
+/** cron takes a day field that starts with a star for unrestricted, and then requires both fields to match. */
+function ambiguousSchedules({ cluster, services }: App): Problem[] {
+  const schedules = [
+    { at: ['x-rollcall', 'backup'], cron: cluster.backup?.schedule },
+    ...services.map(({ service, spec }) => ({
+      at: ['services', service, 'x-rollcall'],
+      cron: spec.env[jobVariables.schedule.name],
+    })),
+  ];
+  return schedules.flatMap(({ at, cron = '' }) => {
+    const [day = '*', , weekday = '*'] = cron.split(' ').slice(-3);
+    const fields = [day, weekday];
+    if (fields.some((each) => /^([*?]$|\+)/.test(each)) || !fields.some((each) => each.startsWith('*')))
+      return [];
+    const reason = `runs when either the day (${day}) or the weekday (${weekday}) matches, whereas cron requires both. For that, write the weekday as +${weekday}`;
+    return [{ path: [...at, 'schedule'], reason }];
+  });
 }

@@ -91,7 +91,11 @@ async function backUpAlone(
   const [others] = await Promise.allSettled([
     saveOtherVolumes(config, targetFor([filesTag({ service, lineage })], latest?.files)),
   ]);
-  if (others.status === 'rejected' && !hasCode(others.reason, 'INCOMPLETE')) throw others.reason;
+  if (
+    others.status === 'rejected' &&
+    (hasCode(others.reason, 'LOCKED') || hasCode(others.reason, 'UNREACHABLE'))
+  )
+    throw others.reason;
   const files = others.status === 'fulfilled' ? others.value : undefined;
   const description = {
     service,
@@ -110,6 +114,7 @@ async function backUpAlone(
   // A check does not read packs, so only the record knows of one that a restore test has found corrupt.
   if (damage || (await readRecord()).failure?.code === 'DAMAGED')
     await withdrawUnlessWhole(target, [snapshot.id, ...(files ? [files] : [])]);
+  // Retention must not replace the snapshots that have those files.
   if (others.status === 'rejected') throw others.reason;
   // A deploy has what it needs, and the next scheduled backup raises the alert.
   if (damage && reason === 'deploy')

@@ -12,6 +12,7 @@ import { BackupError, type BackupErrorCode } from './errors.ts';
 export const BUSYBOX = '/opt/rollcall/bin/busybox';
 /** See images/runtime/build/confine.c. */
 export const CONFINE = '/opt/rollcall/bin/confine';
+const STOP_MS = 7_000;
 const KEPT_STDERR = 2_000;
 
 export type Chunks = AsyncIterable<Buffer | string>;
@@ -26,13 +27,15 @@ export interface ProgramOptions {
   readonly gid?: number;
   /** The program and its children have no network, and a low priority. */
   readonly isOffline?: boolean;
+  /** Default: SIGKILL, which in any case follows after a few seconds. */
+  readonly stopSignal?: NodeJS.Signals;
   readonly onStderr?: (line: string) => void;
 }
 
 /** Yields a program's stdout at the pace of the reader, and throws afterwards unless it exited with 0. */
 export async function* stream(
   [program = '', ...args]: readonly string[],
-  { signal, failure, input = '', isOffline, onStderr, ...options }: ProgramOptions,
+  { signal, failure, input = '', isOffline, onStderr, stopSignal, ...options }: ProgramOptions,
 ): AsyncGenerator<Buffer> {
   signal.throwIfAborted();
   // It gets a process group, because pg_dumpall and shells have children that would keep a transaction open.
@@ -42,12 +45,16 @@ export async function* stream(
   });
   if (onStderr) createInterface(child.stderr).on('line', onStderr);
   let isClosed = false;
-  const stop = () => {
+  const kill = (name: NodeJS.Signals) => {
     try {
-      if (child.pid && !isClosed) process.kill(-child.pid, 'SIGKILL');
+      if (child.pid && !isClosed) process.kill(-child.pid, name);
     } catch {
       // It has just exited.
     }
+  };
+  const stop = () => {
+    kill(stopSignal ?? 'SIGKILL');
+    if (stopSignal) setTimeout(() => kill('SIGKILL'), STOP_MS).unref();
   };
   let problem: string | undefined;
   let stderr = '';

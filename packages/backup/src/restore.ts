@@ -61,7 +61,7 @@ export async function fetchSnapshot(
 }
 
 /** The least that a snapshot's files occupy. Their sizes also count holes, which a restore does not write. */
-async function distinctBytes(restic: Restic, id: string): Promise<number> {
+export async function distinctBytes(restic: Restic, id: string): Promise<number> {
   const { stdout } = await restic.run(['stats', '--no-lock', '--mode=raw-data', id]);
   // A repository of version 1 has no compression.
   const schema = v.object({ total_size: v.number(), total_uncompressed_size: v.optional(v.number()) });

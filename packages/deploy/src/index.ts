@@ -1,3 +1,4 @@
+export { execute } from './app/execute.ts';
 export {
   type Backup,
   backupsAmong,
@@ -117,9 +118,16 @@ export {
   wrapLabels,
 } from './engine/wrap-label.ts';
 export { OTHERS_SERVE } from './execute/balancer-state.ts';
+export {
+  type Change,
+  isDeployed,
+  otherChange,
+  type ServiceChange,
+  serviceChanges,
+} from './execute/change.ts';
 export { createOneOff, refreshed } from './execute/containers.ts';
 export type { DrainResult } from './execute/drain.ts';
-export { execute, runSteps } from './execute/execute.ts';
+export { runSteps } from './execute/execute.ts';
 export { holderModel } from './execute/holders.ts';
 export { appSidecars } from './execute/networks.ts';
 export type { StepContext } from './execute/step-context.ts';
@@ -327,9 +335,9 @@ export { executeMonitored } from './monitor/monitored.ts';
 export { withAlerts } from './monitor/overview.ts';
 export { MONITOR_SECRET, monitorSpec } from './monitor/spec.ts';
 export type { Batch } from './plan/batches.ts';
-export { type Change, isDeployed, otherChange, type ServiceChange, serviceChanges } from './plan/changes.ts';
-export { type CheckedPlan, checkedPlan } from './plan/checked-plan.ts';
+export { checkedPlan } from './plan/checked-plan.ts';
 export type { DesiredApp, ReleaseRecord, Teardown } from './plan/desired.ts';
+export type { CheckedPlan } from './plan/planning.ts';
 export { replacement } from './plan/replacement.ts';
 export type { Scheduler } from './plan/scheduler.ts';
 export { announced, call, type Operation, type Step } from './plan/steps.ts';

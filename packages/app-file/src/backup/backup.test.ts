@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
 import { compileApp } from '../file/compile.ts';
 import type { Problem } from '../file/problems.ts';
-import { backupCoverage } from './problems.ts';
+import { backupCoverage } from './coverage.ts';
 import { backupServices } from './services.ts';
 
 const volume = (target: string, source = 'data') => ({ type: 'volume', source, target });

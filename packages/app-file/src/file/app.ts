@@ -1,6 +1,6 @@
 /** An app as its Compose file describes it, after validation. */
+
 import type { Spec, VolumeDefinition, Workload } from '@rollcall/deploy';
-import type { ImageSource } from '../images/images.ts';
 import type { ClusterExtension } from './extension.ts';
 
 /** Where the content of a secret or a config comes from. */
@@ -40,3 +40,15 @@ export interface App {
   readonly services: readonly AppService[];
   readonly volumes: readonly AppVolume[];
 }
+
+/** Where the image of a service comes from, as the Compose file specifies it. */
+export interface ImageSource {
+  readonly service: string;
+  readonly image: string | undefined;
+  /** The `build` section as Compose has resolved it. Compose interprets it. */
+  readonly build: Readonly<Record<string, unknown>> | undefined;
+  readonly platform: string | undefined;
+  readonly pull: PullPolicy;
+}
+
+export type PullPolicy = 'missing' | 'always' | 'never';

@@ -3,8 +3,6 @@
 import { type Environment, jobVariables, NO_PORT, scheduleVariables } from '@rollcall/deploy';
 import { cronProblem } from '@rollcall/schedule';
 import type * as v from 'valibot';
-import type { App } from './app.ts';
-import type { Problem } from './problems.ts';
 import { parseDuration, scalar } from './values.ts';
 
 const { schedule, scheduleTimezone, scheduleTimeoutSeconds } = jobVariables;
@@ -34,23 +32,4 @@ export function jobEnvironment(
     ...scheduleVariables({ cron, timezone, timeoutSeconds: timeout, graceSeconds }),
     ROLLCALL_PORT: NO_PORT,
   };
-}
-
-/** cron takes a day field that starts with a star for unrestricted, and then requires both fields to match. */
-export function ambiguousSchedules({ cluster, services }: App): Problem[] {
-  const schedules = [
-    { at: ['x-rollcall', 'backup'], cron: cluster.backup?.schedule },
-    ...services.map(({ service, spec }) => ({
-      at: ['services', service, 'x-rollcall'],
-      cron: spec.env[schedule.name],
-    })),
-  ];
-  return schedules.flatMap(({ at, cron = '' }) => {
-    const [day = '*', , weekday = '*'] = cron.split(' ').slice(-3);
-    const fields = [day, weekday];
-    if (fields.some((each) => /^([*?]$|\+)/.test(each)) || !fields.some((each) => each.startsWith('*')))
-      return [];
-    const reason = `runs when either the day (${day}) or the weekday (${weekday}) matches, whereas cron requires both. For that, write the weekday as +${weekday}`;
-    return [{ path: [...at, 'schedule'], reason }];
-  });
 }

@@ -1,7 +1,7 @@
 /** Decides how an image that the file does not build reaches the cluster's engine. */
-import type { ImageContent, ImageOrigin } from '@rollcall/deploy';
 
-export type PullPolicy = 'missing' | 'always' | 'never';
+import type { ImageContent, ImageOrigin } from '@rollcall/deploy';
+import type { PullPolicy } from '../file/app.ts';
 
 export interface ImageFacts {
   readonly pull: PullPolicy;

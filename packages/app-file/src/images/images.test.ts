@@ -2,8 +2,9 @@ import type { Engine } from '@rollcall/deploy';
 import { recordedProgress } from '@rollcall/deploy/testing';
 import { type Compose, parseArchitecture } from '@rollcall/drivers';
 import { describe, expect, it, vi } from 'vitest';
+import type { ImageSource } from '../file/app.ts';
 import type { Project } from '../file/project.ts';
-import { type ImageSource, prepareImages } from './images.ts';
+import { prepareImages } from './images.ts';
 
 const IMAGE = 'ghcr.io/acme/shop:1';
 const BUILT = { image: IMAGE, build: { dockerfile_inline: 'FROM scratch' } };

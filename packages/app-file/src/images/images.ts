@@ -1,23 +1,14 @@
 /** Builds the images of an app's services, and brings them to the cluster's engine. */
+
 import { type BuildRecord, type Engine, type FoundContainer, withTag } from '@rollcall/deploy';
 import { canRun, otherEngine, parseArchitecture } from '@rollcall/drivers';
+import type { ImageSource } from '../file/app.ts';
 import type { BuildSite } from './build.ts';
 import { type BuildHost, Builds } from './builds.ts';
-import type { PullPolicy } from './image-route.ts';
 import { prepareNamedImage } from './named-image.ts';
 import type { PendingImage, PreparedImage } from './pending-image.ts';
 
 export type { PreparedImage };
-
-/** Where the image of a service comes from, as the Compose file specifies it. */
-export interface ImageSource {
-  readonly service: string;
-  readonly image: string | undefined;
-  /** The `build` section as Compose has resolved it. Compose interprets it. */
-  readonly build: Readonly<Record<string, unknown>> | undefined;
-  readonly platform: string | undefined;
-  readonly pull: PullPolicy;
-}
 
 export interface PreparedImages {
   readonly byService: ReadonlyMap<string, PreparedImage>;

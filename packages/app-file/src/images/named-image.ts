@@ -8,8 +8,9 @@ import {
   repositoryName,
 } from '@rollcall/deploy';
 import { canRun, type ImageHost, isLocalName, requireImage, shipImage, tryPull } from '@rollcall/drivers';
+import type { PullPolicy } from '../file/app.ts';
 import type { BuildSite } from './build.ts';
-import { chooseRoute, type PullPolicy } from './image-route.ts';
+import { chooseRoute } from './image-route.ts';
 import type { PendingImage } from './pending-image.ts';
 import { findPrunedImage, type ImageUsers } from './pruned-image.ts';
 

@@ -4,6 +4,9 @@ import { BackupError, hasCode } from '../errors.ts';
 import { ResticError } from './restic.ts';
 import { type Target, withdraw } from './save.ts';
 
+/** restic reports many faults in no fixed order. */
+const CHECKS_MAX = 4;
+
 type Reader = Pick<Target, 'restic' | 'lockWaitMs'>;
 
 /**
@@ -16,12 +19,10 @@ export async function findDamage(
   subset?: string,
 ): Promise<BackupError | undefined> {
   const check = () =>
-    restic
-      .run(['check', '--no-lock', '--with-cache', ...(subset ? [`--read-data-subset=${subset}`] : [])])
-      .then(
-        () => undefined,
-        (error: unknown) => (error instanceof ResticError ? error : Promise.reject(error)),
-      );
+    restic.run(['check', '--no-lock', subset ? `--read-data-subset=${subset}` : '--with-cache']).then(
+      () => undefined,
+      (error: unknown) => (error instanceof ResticError ? error : Promise.reject(error)),
+    );
   // Another client's retention removes files during a check, so only a finding that is seen twice counts.
   let previous: ResticError | undefined;
   for (let checks = 1; ; checks++) {
@@ -36,11 +37,10 @@ export async function findDamage(
   }
 }
 
-/** restic reports many faults in no fixed order. */
-const CHECKS_MAX = 4;
-
 /** Downloads all of a snapshot and verifies its hashes, without storing it. */
 export async function readBack({ restic, lockWaitMs }: Reader, id: string): Promise<void> {
+  // `dump` ignores a directory that it cannot read.
+  await restic.runLocked(['ls', '--no-cache', id], lockWaitMs, { discardsOutput: true });
   await restic.runLocked(['dump', '--no-cache', id, '/'], lockWaitMs, { discardsOutput: true });
 }
 

@@ -68,10 +68,10 @@ export class Restic {
     return (await once(child, 'close'))[0] ?? 1;
   }
 
-  /** A restore needs chmod for the files that it writes. */
+  /** A real restore needs chmod for its files, and writes nothing to the repository. */
   #commandLine(args: readonly string[]): [program: string, args: string[]] {
     const all = [...this.#access.args, ...args];
-    return this.#access.lacksChmod && !args.includes('restore')
+    return this.#access.lacksChmod && !(args.includes('restore') && args.includes('--no-lock'))
       ? [CONFINE, ['no-chmod', 'restic', ...all]]
       : ['restic', all];
   }
@@ -155,15 +155,16 @@ export class Restic {
 
   /**
    * restic takes a lock with this host name for live if any thread has its PID, which is likely in a container. It
-   * cannot remove a single lock, but no other exists alongside an exclusive one.
+   * cannot remove a single lock, but no other exists alongside an exclusive one, until others remove that for its age.
    */
   async #removeStaleLocks(conflict: string): Promise<void> {
     const [, isExclusive, pid, host = 'another client'] =
       /locked (exclusively )?by PID (\d+) on ([\w.-]+)/.exec(conflict) ?? [];
+    const isRecent = /\((1?\dm|2[0-8]m)?[\d.]+m?s ago\)/.test(conflict);
     const isOwn = host === hostname();
     const isDead = isOwn && (await readFile(`/proc/${pid}/comm`, 'utf8').catch(() => '')) !== 'restic\n';
     if (!isOwn) console.error(`${LOCK_NOTICE}${host}`);
-    await this.run(isExclusive && isDead ? ['unlock', '--remove-all'] : ['unlock']);
+    await this.run(isExclusive && isDead && isRecent ? ['unlock', '--remove-all'] : ['unlock']);
   }
 
   /** Returns once no other client has the repository to itself. */

@@ -66,8 +66,20 @@ export function parseSnapshots(json: string): StoredSnapshot[] {
       if (!success || incomplete.includes(id) || allTags.has(markerTag(id))) return [];
       // `restic repair snapshots` cuts the lost parts out of a file.
       if (tags.includes('repaired')) return [];
+      // `restic copy` gives a snapshot another ID.
+      const { files: wanted, ...described } = output;
+      const files =
+        wanted &&
+        all.find((each) => [each.id, each.original].includes(wanted) && !each.tags.includes('repaired'))?.id;
       const bytes = summary?.total_bytes_processed ?? 0;
-      return { ...output, id, time: new Date(time).toISOString(), bytes, isEmpty: output.content === 'none' };
+      return {
+        ...described,
+        ...(files && { files }),
+        id,
+        time: new Date(time).toISOString(),
+        bytes,
+        isEmpty: output.content === 'none',
+      };
     })
     .sort((a, b) => Date.parse(b.time) - Date.parse(a.time));
 }

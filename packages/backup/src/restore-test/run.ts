@@ -1,5 +1,6 @@
 /** Proves on the server that the newest snapshot can be restored. */
 
+import { distinctBytes } from '../restore.ts';
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type BackupConfig, STATE_DIRECTORY, TEST_INTERVALS } from '../config.ts';
@@ -58,6 +59,8 @@ export async function testIfDue(
     const reader = { ...target, restic: target.restic.with(signal) };
     const damage = await findDamage(reader, `${(count % PARTS) + 1}/${PARTS}`);
     if (damage) throw damage;
+    // The load would otherwise be blamed on damage that has been repaired.
+    if (failure?.code === 'DAMAGED') await updateRecord({ failure: { ...failure, code: 'TEST_FAILED' } });
     const summary = await restore(reader, config, snapshot, stopping, signal);
     await updateRecord({ passed: { at: Date.now(), count: count + 1, summary }, failure: undefined });
     console.error(`The restore test passed: ${summary}.`);
@@ -78,7 +81,7 @@ export async function testIfDue(
 async function restore(
   reader: Target,
   config: BackupConfig,
-  { id, bytes }: StoredSnapshot,
+  { id, bytes, files }: StoredSnapshot,
   stopping: AbortController,
   signal: AbortSignal,
 ): Promise<string> {
@@ -88,6 +91,7 @@ async function restore(
     await readBack(reader, id);
     return source.kind === 'custom' ? 'the dump was read, but not loaded' : 'all files were read';
   }
+  if (files && (await distinctBytes(reader.restic, files)) <= READ_BACK_BYTES) await readBack(reader, files);
   await mkdir(SCRATCH, { recursive: true });
   // The dump, and at least as much for its tables.
   const lack = shortage(SCRATCH, 2 * bytes);
@@ -109,7 +113,13 @@ function asTestFailure(error: Error): Error {
 /** Keeps the details of a failure that `rollcall backups` explains. */
 export async function recordingFailure<T>({ repository }: BackupConfig, work: Promise<T>): Promise<T> {
   return await work.catch(async (error: unknown) => {
-    if (error instanceof BackupError && RECORDED_ERRORS.includes(error.code))
+    // A test that fails for another reason has not shown that known damage is gone.
+    const isDamaged = (await readRecord()).failure?.code === 'DAMAGED';
+    if (
+      error instanceof BackupError &&
+      RECORDED_ERRORS.includes(error.code) &&
+      (!isDamaged || error.code === 'DAMAGED')
+    )
       await updateRecord({ failure: { code: error.code, message: redact(error.detail ?? '', repository) } });
     throw error;
   });

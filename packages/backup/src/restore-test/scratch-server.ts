@@ -3,11 +3,14 @@
  * clients can open a network socket, so they reach no live data.
  */
 
+import { counted } from '../sources/database.ts';
+import { quoted } from '../sources/mysql-script.ts';
+import { imageVariable } from '../sources/database.ts';
 import { createReadStream } from 'node:fs';
 import { chown, mkdir, readFile } from 'node:fs/promises';
 import type { Source } from '../config.ts';
 import { isInstalled, type ProgramOptions, run } from '../program.ts';
-import type { Address, Database } from '../sources/database.ts';
+import type { Address } from '../sources/database.ts';
 import { Mysql } from '../sources/mysql.ts';
 import { Postgres } from '../sources/postgres.ts';
 
@@ -17,7 +20,9 @@ const NOBODY = 65_534;
 interface Recipe {
   readonly initialize: readonly string[];
   readonly serve: readonly string[];
-  readonly client: Database;
+  readonly client: Postgres | Mysql;
+  /** SQL for what the image's entrypoint would have done. */
+  readonly setup?: string;
 }
 
 /** @returns a description of what was loaded */
@@ -29,15 +34,25 @@ export async function loadIntoScratch(
 ): Promise<string> {
   const over = new AbortController();
   const options = { signal: AbortSignal.any([outer, over.signal]), failure: 'LOAD_FAILED' } as const;
-  const { initialize, serve, client } = await { postgres, mysql }[source.kind](source, directory, options);
+  const { initialize, serve, client, setup } = await { postgres, mysql }[source.kind](
+    source,
+    directory,
+    options,
+  );
   const server = { ...options, ...(await account(source.kind)), isOffline: true };
   await mkdir(directory, { mode: 0o700 });
   await chown(directory, server.uid, server.gid);
   await run(initialize, server);
-  const serving = run(serve, server).catch((error: unknown) => over.abort(error));
+  // PostgreSQL's backends leave their process group, so only the server can stop them.
+  const serving = run(serve, {
+    ...server,
+    ...(source.kind === 'postgres' && { stopSignal: 'SIGQUIT' }),
+  }).catch((error: unknown) => over.abort(error));
   try {
     await client.connect(START_WAIT_MS);
-    return (await client.load(() => createReadStream(dump))).summary;
+    if (setup) await client.query(setup);
+    const { summary, omitted } = await client.load(() => createReadStream(dump));
+    return omitted.length > 0 ? `${summary}; ${counted(omitted.length, 'part')} left out` : summary;
   } catch (error) {
     throw over.signal.reason ?? error;
   } finally {
@@ -98,9 +113,20 @@ async function mysql(address: Address, directory: string, options: ProgramOption
   const live = new Mysql(address, options);
   await live.connect(0);
   const inherited = await live.query(`SHOW GLOBAL VARIABLES WHERE variable_name IN ('lower_case_table_names',
-    'innodb_page_size', 'innodb_strict_mode', 'innodb_default_row_format', 'character_set_server', 'collation_server')`);
+    'partial_revokes', 'innodb_page_size', 'innodb_strict_mode', 'innodb_default_row_format', 'character_set_server', 'collation_server')`);
   const plugins = await live.query(`SELECT DISTINCT plugin_library FROM information_schema.plugins
     WHERE plugin_library IS NOT NULL AND plugin_status = 'ACTIVE' AND plugin_type IN ('STORAGE ENGINE', 'AUTHENTICATION', 'FTPARSER')`);
+  // Views need their definers.
+  const accounts = ['root', imageVariable('MARIADB_USER', 'MYSQL_USER') ?? 'root']
+    .map((user) => `${quoted(user)}@'%'`)
+    .map((each) => `CREATE USER IF NOT EXISTS ${each}; GRANT ALL ON *.* TO ${each};`);
+  // Events need their time zones, but do not run here, so one without rules stands for all.
+  const zones = [
+    "INSERT INTO mysql.time_zone VALUES (1, 'N'); INSERT INTO mysql.time_zone_transition_type VALUES (1, 0, 0, 0, 'UTC');",
+    ...(await live.query('SELECT DISTINCT HEX(time_zone) FROM information_schema.events')).map(
+      (name) => `INSERT IGNORE INTO mysql.time_zone_name VALUES (X'${name}', 1);`,
+    ),
+  ];
   const socket = `${directory}/socket`;
   const common = [
     ...[
@@ -130,6 +156,7 @@ async function mysql(address: Address, directory: string, options: ProgramOption
       ...['--performance-schema=OFF', '--innodb-flush-log-at-trx-commit=0'],
       ...plugins.map((library) => `--plugin-load-add=${library}`),
     ],
+    setup: [...accounts, ...zones].join('\n'),
     client: new Mysql({ socket }, { ...options, isOffline: true }),
   };
 }

@@ -19,6 +19,7 @@ export interface Routine {
   readonly title: string;
   /** Empty for a procedure. */
   readonly returns: string;
+  readonly parameters: number;
   readonly isReadable: boolean;
   readonly isPlaceholder: boolean;
 }
@@ -32,13 +33,16 @@ export async function listRoutines(server: Server): Promise<Routine[]> {
       "IFNULL(dtd_identifier, '')",
       "LEFT(IFNULL(routine_definition, ''), 1)",
       'routine_comment',
+      `CONCAT((SELECT COUNT(*) FROM information_schema.parameters p WHERE p.specific_schema = r.routine_schema
+        AND p.specific_name = r.routine_name AND p.routine_type = r.routine_type AND p.ordinal_position > 0))`,
     ],
-    "information_schema.routines WHERE routine_schema NOT IN ('mysql', 'sys') ORDER BY 1, 2, 3",
+    "information_schema.routines r WHERE routine_schema NOT IN ('mysql', 'sys') ORDER BY 1, 2, 3",
   );
-  return rows.map(([database = '', type, name = '', returns = '', body, comment]) => ({
+  return rows.map(([database = '', type, name = '', returns = '', body, comment, parameters]) => ({
     database,
     title: `${type} ${quoted(database)}.${quoted(name)}`,
     returns,
+    parameters: Number(parameters),
     isReadable: body !== '',
     isPlaceholder: comment === PLACEHOLDER,
   }));
@@ -47,10 +51,10 @@ export async function listRoutines(server: Server): Promise<Routine[]> {
 /** Returns a script that creates or replaces a routine, or its placeholder. */
 export async function routineScript(
   server: Server,
-  { database, title, returns, isReadable }: Routine,
+  { database, title, returns, parameters, isReadable }: Routine,
 ): Promise<string> {
   const failure = `SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = '${PLACEHOLDER}';`;
-  const placeholder = `CREATE ${title}() ${returns && `RETURNS ${returns}`} NO SQL COMMENT '${PLACEHOLDER}'
+  const placeholder = `CREATE ${title}(${Array.from({ length: parameters }, (_, at) => `p${at} TEXT`)}) ${returns && `RETURNS ${returns}`} NO SQL COMMENT '${PLACEHOLDER}'
     BEGIN ${failure} ${returns && 'RETURN NULL;'} END`;
   const [row] = isReadable ? await server.query(`SHOW CREATE ${title}`, '--skip-raw') : [];
   const [, mode = '', creation = placeholder] =

@@ -43,7 +43,6 @@ export class Mysql implements Database {
   readonly #client: string[];
   readonly #dumper: string[];
   readonly #isRoot: boolean;
-  readonly #isScratch: boolean;
   isMariadb = false;
 
   /** @param address a socket is that of a restore test's server, whose root has no password */
@@ -54,7 +53,6 @@ export class Mysql implements Database {
         ? ['--no-defaults', '--protocol=socket', '--host=localhost', `--socket=${address.socket}`]
         : ['--protocol=tcp', `--host=${address.host}`, ...(address.port ? [`--port=${address.port}`] : [])];
     args.push(`--user=${user}`, '--default-character-set=utf8mb4', '--max-allowed-packet=1G');
-    this.#isScratch = 'socket' in address;
     const [client, dumper] = isInstalled('mariadb-dump')
       ? ['mariadb', 'mariadb-dump']
       : ['mysql', 'mysqldump'];
@@ -112,7 +110,6 @@ export class Mysql implements Database {
   }
 
   async load(dump: Dump, isPartial = false): Promise<Loaded> {
-    if (this.#isScratch) await this.#createImageAccounts();
     if (this.#isRoot) await this.query(LOAD_SETTINGS);
     const initial = new Map<string, string>();
     for (const routine of await listRoutines(this))
@@ -165,14 +162,6 @@ export class Mysql implements Database {
       onStderr,
     });
     if (fatal) throw new BackupError(this.#options.failure, fatal);
-  }
-
-  /** The image's entrypoint creates these, and views need their definers. */
-  async #createImageAccounts(): Promise<void> {
-    const accounts = ['root', variable('USER') ?? 'root'].map((user) => `${quoted(user)}@'%'`);
-    await this.query(
-      script(accounts.map((each) => `CREATE USER IF NOT EXISTS ${each}; GRANT ALL ON *.* TO ${each}`)),
-    );
   }
 
   /** The app logs in with today's password, which may differ from that in the snapshot. */

@@ -8,7 +8,7 @@ import { FILES_NAME } from './files.ts';
 
 /** These mark a running server's data directory, a tablespace, or its logs. A load creates those anew. */
 const SERVER_FILE =
-  /^(postmaster\.opts|PG_\d+_\d+|archive_status|ibtmp1|ib_logfile0|#innodb_redo|undo_?001|.*bin(log)?\.index)$/;
+  /^(postmaster\.pid|PG_\d+_\d+|archive_status|ibtmp1|ib_logfile0|#innodb_redo|undo_?001|.*bin(log)?\.index)$/;
 
 /** Undefined if there are none. */
 export async function otherVolumes(): Promise<Files | undefined> {

@@ -99,7 +99,7 @@ export class Postgres implements Database {
     // A dump has no statistics, without which the app's first queries would be slow.
     for (const database of ['template1', ...(await this.#databases())])
       await this.query(
-        `SET statement_timeout = 0; ${FINISH_TIMESCALE}\n\\unset ON_ERROR_STOP\nANALYZE`,
+        `\\set ON_ERROR_STOP ${!isPartial}\nSET statement_timeout = 0; ${FINISH_TIMESCALE}\n\\unset ON_ERROR_STOP\nANALYZE`,
         database,
       );
     return { summary: describeTables(await this.#tables()), omitted };

@@ -1,10 +1,13 @@
 /** What backups add to a plan. */
 
-import { isRecoverable } from '../execute/execute.ts';
+import { BackupFailure } from './program.ts';
+import { CliError } from '../model/errors.ts';
+import { isDeployed, otherChange, serviceChanges } from '../execute/change.ts';
 import { holdsDatabase, isDump } from '../model/built-in.ts';
 import { isLive } from '../model/container.ts';
+import { isRecoverable } from '../model/errors.ts';
 import { safeOrder } from '../model/safe-order.ts';
-import { isDeployed, otherChange, planChanges, serviceChanges } from '../plan/changes.ts';
+import { planChanges } from '../plan/changes.ts';
 import type { Planning } from '../plan/planning.ts';
 import { call, nested, type Step } from '../plan/steps.ts';
 import { containersOf, type Workload } from '../plan/workload.ts';
@@ -37,14 +40,14 @@ export function withBackups(steps: readonly Step[], planning: Planning): readonl
   if (desired.skipsBackups || desired.whole === 'rollback') return steps;
   const isMigration = nested(steps).changes.some(({ action }) => action === 'run');
   const first = dueBackups(desired.workloads, planning).flatMap((backup) => {
-    if (
-      (isDatabase(backup, planning) && changesImage(targetOf(backup, planning), planning)) ||
-      upgradesData(targetOf(backup, planning), planning)
-    )
-      return requiredStep(
+    const target = targetOf(backup, planning);
+    const isRequired = isDatabase(backup, planning) && changesImage(target, planning);
+    if (isRequired || upgradesData(target, planning))
+      return stepBefore(
         backup,
         'before its image changes',
         `${backup.spec.backup.service} keeps its image.`,
+        isRequired || desired.backsUpFirst ? undefined : isOutage,
       );
     const migration = migrationSteps(backup, isMigration, planning);
     // A trial also serves the migration, but tolerates an outage.
@@ -89,9 +92,24 @@ function dueBackups(workloads: readonly Workload[] | undefined, planning: Planni
 
 const trialStep = (backup: Backup) => backupStep(backup, 'to test its new backup settings', tryNewBackup);
 
-function requiredStep(backup: Backup, event: string, outcome: string): Step {
+/** A team's own image may come from a registry too, and an outage must not block its releases. */
+const isOutage = (error: CliError) =>
+  error instanceof BackupFailure && ['UNREACHABLE', 'LOCKED'].includes(error.reason);
+
+/** @param outcome follows an error that is not tolerated */
+function stepBefore(
+  backup: Backup,
+  event: string,
+  outcome: string,
+  isTolerated?: (error: CliError) => boolean,
+): Step {
   return backupStep(backup, event, (_, context) =>
-    backUpBefore(backup, event, context).catch(advising(`${outcome} ${SKIP_ADVICE}`)),
+    backUpBefore(backup, event, context).catch((error: unknown) => {
+      if (!isRecoverable(error) || !isTolerated?.(error)) return advising(`${outcome} ${SKIP_ADVICE}`)(error);
+      context.progress.warn(
+        `${error.message}. The deploy continues, unless you set x-rollcall.backup.before-deploy to true.`,
+      );
+    }),
   );
 }
 
@@ -111,7 +129,8 @@ function migrationSteps(backup: Backup, isMigration: boolean, planning: Planning
       each.service === service && each.state !== 'created' && (isDump(kind) || each.mounts.length > 0),
   );
   if (!isAffected || !hasData || kind === 'certificates' || backsUpFirst === false) return [];
-  if (backsUpFirst) return [requiredStep(backup, event, 'No migration has run.')];
+  const step = stepBefore(backup, event, 'No migration has run.', () => !backsUpFirst);
+  if (backsUpFirst) return [step];
   if (!holdsDatabase(kind)) return [];
   const seconds = observed.backupSeconds?.get(service) ?? 0;
   if (seconds >= QUICK_SECONDS) {
@@ -125,16 +144,7 @@ function migrationSteps(backup: Backup, isMigration: boolean, planning: Planning
       },
     ];
   }
-  return [
-    backupStep(backup, event, (_, context) =>
-      backUpBefore(backup, event, context).catch((error: unknown) => {
-        if (!isRecoverable(error)) throw error;
-        context.progress.warn(
-          `${error.message}. The deploy continues, unless you set x-rollcall.backup.before-deploy to true.`,
-        );
-      }),
-    ),
-  ];
+  return [step];
 }
 
 /** Whether a service that is alone with its data gets an image that others have built. */

@@ -3,10 +3,10 @@
 import { BACKUP_ERRORS, STATE_DIRECTORY } from '@rollcall/backup';
 import { type BackupRecord, parseRecord, RECORD_FILE } from '@rollcall/backup/internal';
 import type { Cluster } from '../cluster/cluster.ts';
+import type { RestoreTest } from '../cluster/overview/overview.ts';
 import { readJob } from '../cluster/scheduled-jobs.ts';
 import { all } from '../model/async.ts';
 import { holdsDatabase } from '../model/built-in.ts';
-import type { Text } from '../model/message.ts';
 import { newestNode } from '../model/nodes.ts';
 import type { DesiredApp } from '../plan/desired.ts';
 import { runningBackups } from './deployed.ts';
@@ -14,18 +14,6 @@ import { BackupFailure } from './program.ts';
 
 /** `rollcall restore` writes this one, because only the node may write its record. */
 const RESTORED_FILE = `${STATE_DIRECTORY}/restored.json`;
-
-export interface RestoreTest {
-  /** The service whose data is backed up. */
-  readonly service: string;
-  /** The service of its backup node. */
-  readonly job: string;
-  /** When a restore, or a test of one, last worked; in ISO 8601. */
-  readonly passedAt: string | null;
-  readonly summary: string | null;
-  /** Why the last test failed, and the steps that repair it. */
-  readonly failure: { readonly cause: string; readonly advice: readonly Text[] } | null;
-}
 
 function backupNodes(cluster: Cluster) {
   return runningBackups(cluster).flatMap(({ service: job, spec: { backup } }) => {

@@ -14,7 +14,7 @@ import type { Environment, Spec } from '../model/container.ts';
 import { isBelow, isReadOnlyVolume, isSystemPath, mountOf, volumeSource } from '../model/mounts.ts';
 import { BACKUP_IMAGE } from '../model/own-images.ts';
 import { NO_PORT } from '../model/service-variables.ts';
-import { databaseMounts } from '../restore/parts.ts';
+import { databaseMounts } from './database-mounts.ts';
 
 /** The name of the secret with the program's configuration. */
 export const BACKUP_SECRET = posix.basename(CONFIG_FILE);
@@ -155,7 +155,7 @@ function clientAccess(
 
 /** The data directories of the usual images, and their sockets, logs and temporary files. */
 const SERVER_PATH =
-  /^\/var\/lib\/(postgresql(\/data|\/\d+(\/\w+)?)?|mysql)$|^\/(run|tmp|var\/(run|log|tmp))(\/|$)/;
+  /^\/var\/lib\/(postgresql(\/data|\/\d+(\/\w+)?)?|mysql)$|^\/(run|var\/(run|log))(\/|$)|^(\/var)?\/tmp$/;
 
 /** The volumes of a database that may hold something else. The program also tells a data directory by its content. */
 function otherVolumes(spec: Spec): Environment {
@@ -163,6 +163,7 @@ function otherVolumes(spec: Spec): Environment {
   const others = databaseMounts({ mounts, spec }, { volumes: [], variables: {} }).filter(
     ({ path }) =>
       !SERVER_PATH.test(path) &&
+      !spec.extras?.disposable?.includes(path) &&
       !isBelow(`${spec.env['PGDATA']}/`, path) &&
       !Object.entries(spec.env).some(([name, file]) => name.endsWith('_FILE') && isBelow(`${file}/`, path)),
   );

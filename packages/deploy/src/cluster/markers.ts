@@ -47,3 +47,5 @@ export async function readWithMarkers(place: Place): Promise<Cluster> {
     .map(({ name, labels = {} }) => ({ ...empty, id: name, name, labels }));
   return { ...cluster, all: [...cluster.all, ...pruned] };
 }
+
+export const restoreMarker = (cluster: string) => `rollcall.restore.${cluster}`;

@@ -12,12 +12,13 @@ export interface FileCopy {
   readonly except: readonly string[];
   /** The copy of each path stops at the first file that would exceed this total. */
   readonly maxBytes?: number;
+  readonly signal?: AbortSignal;
 }
 
 /** The files that containers have written outside their mounts. The methods throw as those of `Engine` do. */
 export interface ContainerFiles {
-  /** Empty if the container is gone. */
-  changes(id: string): Promise<FileChanges>;
+  /** Empty if the container is gone; undefined if it is on a host to which there is no connection. */
+  changes(id: string): Promise<FileChanges | undefined>;
   /** The total size of those files. */
   writtenBytes(id: string): Promise<number>;
   /** Undefined unless it is a regular file. The time is in ms since the epoch. */

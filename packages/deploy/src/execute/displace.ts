@@ -1,5 +1,6 @@
 /** The operations that take old containers out of service, in ways that a rollback can revert. */
 
+import { readWithMarkers } from '../cluster/markers.ts';
 import { isDeepStrictEqual } from 'node:util';
 import { allContainers } from '../cluster/cluster.ts';
 import { isDrained, readStatus, readStatuses, setDrained, workerState } from '../cluster/node-status.ts';
@@ -97,8 +98,8 @@ async function finishWork(workers: readonly FoundContainer[], context: StepConte
 /** @throws CliError `CLUSTER_TAKEN_OVER` if another command has made the rest of the plan obsolete */
 async function withoutLock(context: StepContext, wait: () => Promise<unknown>): Promise<void> {
   const state = async () => {
-    const cluster = await context.read();
-    return [pendingRelease(cluster), ...allContainers(cluster).map(({ id }) => id)];
+    const [cluster, marked] = await Promise.all([context.read(), readWithMarkers(context)]);
+    return [pendingRelease(marked), ...allContainers(cluster).map(({ id }) => id)];
   };
   const before = await state();
   await context.unlock();

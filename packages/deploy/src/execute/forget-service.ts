@@ -1,5 +1,5 @@
 import { readCluster } from '../cluster/cluster.ts';
-import { readOverview } from '../cluster/overview/read-overview.ts';
+import { readNodes } from '../cluster/overview/read-nodes.ts';
 import type { DeployContext } from '../context.ts';
 import type { Engine } from '../engine/engine.ts';
 import { all, poll } from '../model/async.ts';
@@ -36,7 +36,7 @@ export async function forgetService(
     problems = (
       await all(liveBalancers(cluster.containers), (each) => forgetAt(each, service, engine))
     ).flat();
-    const { services, nodes } = await readOverview(cluster);
+    const { services, nodes } = await readNodes(cluster);
     others = nodes.filter((each) => each.service === service).map(({ node }) => node);
     return problems.length === 0 && !services.some((each) => each.service === service);
   });

@@ -2,7 +2,6 @@
 
 import type { Cluster } from '../cluster/cluster.ts';
 import type { DeployContext } from '../context.ts';
-import { exclusively } from '../gateway/operations.ts';
 import { sharedAddresses } from '../gateway/read.ts';
 import { all } from '../model/async.ts';
 import { type DesiredContainer, type FoundContainer, type HostPort, portsOf } from '../model/container.ts';
@@ -20,6 +19,7 @@ import {
 import { STAND_IN } from '../model/names.ts';
 import { newestBalancer } from '../model/nodes.ts';
 import { addressOf, type PortHolder, portHolders } from '../model/port-holders.ts';
+import { exclusively } from './server-lock.ts';
 import { startPortHolder } from './start-holder.ts';
 
 type Context = Pick<DeployContext, 'name' | 'engine' | 'read' | 'lockServer'>;

@@ -2,9 +2,8 @@
 import { CliError } from '../model/errors.ts';
 import type { DesiredApp } from '../plan/desired.ts';
 import { requireShareable } from './limits.ts';
-import type { SharedPorts } from './observe.ts';
 import { type Conflict, findConflicts, findDefaulted, rejectConflicts, withEntry } from './ownership.ts';
-import type { GatewayState } from './read.ts';
+import type { GatewayState, SharedPorts } from './sharing.ts';
 import { type HostTable, hostsIn } from './table.ts';
 
 export interface Tables {

@@ -6,8 +6,7 @@ import { CliError } from '../model/errors.ts';
 import { abbreviate, msg, suggest } from '../model/message.ts';
 import { bindText } from '../model/networks.ts';
 import type { DesiredApp } from '../plan/desired.ts';
-import type { SharedPorts } from './observe.ts';
-import type { GatewayState } from './read.ts';
+import type { GatewayState, SharedPorts } from './sharing.ts';
 import { gatewayFor } from './site.ts';
 import { type HostTable, tablePorts } from './table.ts';
 

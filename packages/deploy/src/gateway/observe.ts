@@ -1,4 +1,5 @@
 /** Reads how an app shares its server. With one app, that takes no request to the engine. */
+
 import type { Cluster } from '../cluster/cluster.ts';
 import { all } from '../model/async.ts';
 import { isNewer } from '../model/build.ts';
@@ -9,37 +10,10 @@ import type { DesiredApp } from '../plan/desired.ts';
 import { UNRESOLVED } from '../plan/workload.ts';
 import { runtimeOf } from './containers.ts';
 import { readEntry, readHosts } from './entry.ts';
-import type { AppEntry } from './ownership.ts';
-import { type GatewayState, withTable } from './read.ts';
+import { withTable } from './read.ts';
+import type { SharedPorts, Sharing } from './sharing.ts';
 import { allHolders, firstBalancer, gatewayFor, imageConfigOf, neighbor } from './site.ts';
 import { hasApp } from './table.ts';
-
-export interface Sharing {
-  /** The ports of the first balancer after the change. */
-  readonly published?: Published | undefined;
-  /** Undefined if the app has its ports to itself. */
-  readonly shared?: SharedPorts | undefined;
-  /** The gateways that the app leaves, or that only use its holders. */
-  readonly former: readonly GatewayState[];
-}
-
-export interface SharedPorts {
-  readonly gateway: GatewayState;
-  readonly published: Published;
-  readonly entry: AppEntry;
-  /** The hosts that the app's containers have now. */
-  readonly currentHosts: readonly string[];
-  /** The entry of the app that has the ports, unless it is in the table or gone. */
-  readonly ownerEntry: AppEntry | undefined;
-  /** The ports of the owner's running holders. */
-  readonly openPorts: readonly number[];
-  /** The apps whose balancers cannot work behind a gateway. */
-  readonly outdated: readonly string[];
-  /** The other apps run on another kind of engine. */
-  readonly isForeign: boolean;
-  /** The app's balancer image is newer than the gateway's. */
-  readonly isUpgrade: boolean;
-}
 
 export async function observeSharing(desired: DesiredApp, cluster: Cluster): Promise<Sharing> {
   const { teardown, workloads, balancers, restart, traffic } = desired;

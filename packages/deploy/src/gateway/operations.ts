@@ -1,6 +1,8 @@
 /** The operations that change a gateway. Each observes it again under the server's lock, since other apps change it too. */
+
 import type { Cluster } from '../cluster/cluster.ts';
 import type { DeployContext } from '../context.ts';
+import { exclusively } from '../execute/server-lock.ts';
 import { startPortHolder } from '../execute/start-holder.ts';
 import type { StepContext } from '../execute/step-context.ts';
 import { all } from '../model/async.ts';
@@ -11,20 +13,13 @@ import { portHolders } from '../model/port-holders.ts';
 import type { DesiredApp } from '../plan/desired.ts';
 import { runtimeOf } from './containers.ts';
 import { decideTables, needsGateway } from './decide.ts';
-import { observeSharing, type SharedPorts } from './observe.ts';
+import { observeSharing } from './observe.ts';
 import { withoutApp } from './ownership.ts';
-import { type GatewayState, withTable } from './read.ts';
+import { withTable } from './read.ts';
 import { ownRuntime } from './runtime.ts';
+import type { GatewayState, SharedPorts } from './sharing.ts';
 import { allHolders, firstBalancer, gatewayFor, imageConfigOf, neighbor } from './site.ts';
 import { EMPTY_TABLE, type HostTable, hasApp, tablePorts, tableText } from './table.ts';
-
-/** Runs an action under the server's lock, with a new snapshot. */
-export async function exclusively<Context extends Pick<DeployContext, 'read' | 'lockServer'>>(
-  context: Context,
-  action: (locked: Context & Cluster) => Promise<unknown>,
-): Promise<void> {
-  await context.lockServer(async () => action({ ...context, ...(await context.read()) }));
-}
 
 /** Whether a command is changing another app, and so may be about to take a port or to bring a gateway. */
 function hasCompany({ name, all }: Cluster): boolean {

@@ -3,13 +3,8 @@ import { all } from '../model/async.ts';
 import { type FoundGateway, findGateways, gatewaysOf } from '../model/gateway.ts';
 import { addressOf } from '../model/port-holders.ts';
 import { runtimeOf } from './containers.ts';
-import { type HostTable, parseTable, tablePorts } from './table.ts';
-
-export interface GatewayState extends FoundGateway {
-  readonly table: HostTable;
-  /** It keeps serving even if only the owner of the ports is left. */
-  readonly mustStay?: boolean;
-}
+import type { GatewayState } from './sharing.ts';
+import { parseTable, tablePorts } from './table.ts';
 
 export async function withTable(
   gateway: FoundGateway,

@@ -9,7 +9,6 @@ import { CLUSTER_LABEL, clusterContainers, instanceLabels } from '../model/label
 import { addressesOverlap } from '../model/networks.ts';
 import { regularBalancers } from '../model/nodes.ts';
 import { PORT_LABEL, type PortHolder, parseAddresses } from '../model/port-holders.ts';
-import type { DesiredApp } from '../plan/desired.ts';
 
 type Snapshot = Pick<Cluster, 'name' | 'engine' | 'all'>;
 
@@ -74,7 +73,7 @@ export function neighbor(name: string, { engine, all }: Snapshot): Cluster {
 /** The balancer that has an app's public ports after a change. */
 export function firstBalancer(
   { containers }: Pick<Cluster, 'containers'>,
-  { balancers }: DesiredApp = {},
+  { balancers }: { readonly balancers?: readonly DesiredContainer[] | undefined } = {},
 ): DesiredContainer | undefined {
   const first = balancers?.[0] ?? regularBalancers(containers)[0];
   if (!first?.spec) return undefined;

@@ -107,3 +107,10 @@ export class CommandExit extends Error {
 export class Interruption extends Error {
   override readonly name = 'Interruption';
 }
+
+/** After these errors, the command can no longer change the cluster. */
+const FINAL: readonly CliErrorCode[] = ['ENGINE_ABSENT', 'CLUSTER_TAKEN_OVER'];
+
+export function isRecoverable(error: unknown): error is CliError {
+  return error instanceof CliError && !FINAL.includes(error.code);
+}

@@ -90,3 +90,6 @@ export function writtenSources(volumes: Readonly<Record<string, string>> = {}): 
 export function mountOf(path: string, source: string): Mount {
   return { type: source.startsWith('/') ? 'bind' : 'volume', source, path, isWritable: true };
 }
+
+export const overlaps = (one: string, other: string) =>
+  one === other || isBelow(one, other) || isBelow(other, one);

@@ -1,11 +1,11 @@
 /** The message about a command's result. It never quotes an error, which may contain a log line or a URL. */
 
 import type { MonitorRequest } from '@rollcall/monitor';
+import { serviceChanges } from '../execute/change.ts';
 import { FailedChange } from '../features/outcome/outcome.ts';
 import { CliError, type CliErrorCode } from '../model/errors.ts';
 import { abbreviate } from '../model/message.ts';
-import { serviceChanges } from '../plan/changes.ts';
-import type { CheckedPlan } from '../plan/checked-plan.ts';
+import type { CheckedPlan } from '../plan/planning.ts';
 import type { Release } from '../releases/release.ts';
 
 export interface Announcement {

@@ -1,13 +1,13 @@
 /** Keeps the monitor informed while a command changes its app. Nothing here makes the command fail. */
 import { randomUUID } from 'node:crypto';
 import { type MonitorRequest, parseConfig, type post, type Webhook, webhookOf } from '@rollcall/monitor';
+import { execute } from '../app/execute.ts';
 import { pendingRelease } from '../cluster/pending.ts';
 import type { DriverContext } from '../driver.ts';
-import { execute } from '../execute/execute.ts';
 import { CliError } from '../model/errors.ts';
 import { msg, suggest } from '../model/message.ts';
-import type { CheckedPlan } from '../plan/checked-plan.ts';
 import type { DesiredApp } from '../plan/desired.ts';
+import type { CheckedPlan } from '../plan/planning.ts';
 import { History } from '../releases/history.ts';
 import { type Announcement, announcementOf, type CommandEvent, eventOf } from './announcement.ts';
 import { newBlindSpots } from './blind-spots.ts';

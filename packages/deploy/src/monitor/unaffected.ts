@@ -1,7 +1,7 @@
 import type { Cluster } from '../cluster/cluster.ts';
+import { serviceChanges } from '../execute/change.ts';
 import { plainContainers } from '../model/labels.ts';
-import { serviceChanges } from '../plan/changes.ts';
-import type { CheckedPlan } from '../plan/checked-plan.ts';
+import type { CheckedPlan } from '../plan/planning.ts';
 import { History } from '../releases/history.ts';
 
 /** Returns the IDs of the plain containers, such as databases, whose outage a plan would not explain. */

@@ -1,5 +1,6 @@
 /** Balancers and sidecars keep their names, because users address a balancer by its name, and an app has one address. */
 
+import type { BalancerChange, Change } from '../execute/change.ts';
 import { removeUnusedHolders } from '../execute/holders.ts';
 import { dismissStandIn, isStandIn, noteServing, reinstate, vacate } from '../execute/in-place.ts';
 import {
@@ -12,9 +13,8 @@ import {
 import { differences } from '../model/differences.ts';
 import { balancerName, STAND_IN } from '../model/names.ts';
 import { RESTARTED } from './batches.ts';
-import type { BalancerChange, Change } from './changes.ts';
 import { whyPortsClose } from './downtime.ts';
-import type { Observed } from './observe.ts';
+import type { Observed } from './observed.ts';
 import { call, type Operation, type Part, removal, type Step } from './steps.ts';
 
 const FIRST = balancerName(0);

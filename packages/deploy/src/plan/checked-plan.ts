@@ -1,8 +1,8 @@
 import { allContainers, type Cluster } from '../cluster/cluster.ts';
-import { collectSecrets, type SecretTexts } from '../cluster/secrets.ts';
+import { collectSecrets } from '../cluster/secrets.ts';
 import type { DriverContext } from '../driver.ts';
+import { isDeployed, serviceChanges } from '../execute/change.ts';
 import { requireOwnNetwork } from '../execute/networks.ts';
-import type { StepContext } from '../execute/step-context.ts';
 import { withObservedOutcome } from '../features/outcome/outcome.ts';
 import { guardUnmountedData } from '../features/unmounted/guard.ts';
 import { withoutSharedHttp3 } from '../gateway/limits.ts';
@@ -11,21 +11,13 @@ import { CliError } from '../model/errors.ts';
 import { CLUSTER_LABEL } from '../model/labels.ts';
 import { requireData } from '../recovery/require-data.ts';
 import { rejectDuringRestore } from '../restore/record.ts';
-import { isDeployed, serviceChanges } from './changes.ts';
 import type { DesiredApp } from './desired.ts';
 import { withNameSupport } from './name-support.ts';
 import { observe } from './observe.ts';
-import { type Plan, plan } from './plan.ts';
-import type { Around } from './planning.ts';
+import { plan } from './plan.ts';
+import type { Around, CheckedPlan } from './planning.ts';
 import { requireRunnable } from './require-runnable.ts';
 import { startedBy } from './steps.ts';
-
-/** A plan that the engine can run, with what its execution needs. */
-export interface CheckedPlan extends Plan {
-  readonly desired: DesiredApp;
-  readonly secrets: SecretTexts;
-  readonly beforeRemoval?: StepContext['beforeRemoval'];
-}
 
 /**
  * Observes the cluster and plans. It changes nothing.

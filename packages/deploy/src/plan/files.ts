@@ -1,8 +1,8 @@
+import { otherChange } from '../execute/change.ts';
 import { copiesOf } from '../model/copies.ts';
 import { counted } from '../model/message.ts';
-import { otherChange } from './changes.ts';
 import type { DesiredApp } from './desired.ts';
-import type { Observed } from './observe.ts';
+import type { Observed } from './observed.ts';
 import { call, type Step } from './steps.ts';
 import type { Workload } from './workload.ts';
 

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { decideTables } from '../gateway/decide.ts';
-import { type SharedPorts, supersedes } from '../gateway/observe.ts';
+import { supersedes } from '../gateway/observe.ts';
+import type { SharedPorts } from '../gateway/sharing.ts';
 import { hostsIn, parseTable } from '../gateway/table.ts';
 import { engineContainer } from '../model/test-containers.ts';
 import type { DesiredApp } from './desired.ts';

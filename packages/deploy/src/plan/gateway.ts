@@ -1,18 +1,17 @@
 /** Plans an app's place behind the gateway. */
 
 import { isDeepStrictEqual } from 'node:util';
+import { type Change, otherChange } from '../execute/change.ts';
 import { removeUnusedHolders } from '../execute/holders.ts';
 import { decideTables, needsGateway, type Tables } from '../gateway/decide.ts';
 import { leftDataRisks } from '../gateway/left-data.ts';
 import { requireUnlent } from '../gateway/limits.ts';
-import type { SharedPorts } from '../gateway/observe.ts';
-import { leaveGateways, undoArrival, updateGateway } from '../gateway/operations.ts';
+import { leaveAllGateways, leaveGateways, undoArrival, updateGateway } from '../gateway/operations.ts';
 import { conflictText, hostText, withoutApp } from '../gateway/ownership.ts';
-import type { GatewayState } from '../gateway/read.ts';
+import type { GatewayState, SharedPorts } from '../gateway/sharing.ts';
 import { type HostTable, hasApp, hostsIn, tablePorts } from '../gateway/table.ts';
 import { abbreviate } from '../model/message.ts';
 import type { Risk } from '../risks/risk.ts';
-import { type Change, otherChange } from './changes.ts';
 import type { Planning } from './planning.ts';
 import { call, type Step } from './steps.ts';
 import { containersOf } from './workload.ts';
@@ -142,7 +141,20 @@ function gatewayChanges({ gateway, entry, openPorts, isUpgrade }: SharedPorts, {
 const CLOSES = 'WebSockets must reconnect';
 const UNNEEDED = `no other app needs it; ${CLOSES}`;
 
-export function leavingChanges(gateways: readonly GatewayState[], app: string): Change[] {
+/** For a cluster that is removed. */
+export function planDeparture({
+  observed: {
+    cluster,
+    sharing: { former },
+  },
+}: Planning): Step {
+  return {
+    changes: leavingChanges(former, cluster),
+    operations: [call('leave gateway', (context) => leaveAllGateways(former, context))],
+  };
+}
+
+function leavingChanges(gateways: readonly GatewayState[], app: string): Change[] {
   return gateways.flatMap((gateway) => {
     const { table, links } = gateway;
     if (!hasApp(table, app) && !links.some((each) => each.app === app)) return [];

@@ -1,13 +1,13 @@
 /** Plans the name holders of an app's services. */
 
+import { otherChange, type ServiceChange } from '../execute/change.ts';
 import { holdName } from '../execute/holders.ts';
 import { all } from '../model/async.ts';
 import { isLive } from '../model/container.ts';
 import { addressingOf, type DesiredName, desiredName, type NameHolder } from '../model/name-holders.ts';
 import { newestNode, serviceNames } from '../model/nodes.ts';
-import { otherChange, type ServiceChange } from './changes.ts';
 import type { DesiredApp } from './desired.ts';
-import type { Observed } from './observe.ts';
+import type { Observed } from './observed.ts';
 import type { Planning } from './planning.ts';
 import type { Scheduler } from './scheduler.ts';
 import { call, type Step } from './steps.ts';

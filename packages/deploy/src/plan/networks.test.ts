@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { NetworkDefinition } from '../model/network-settings.ts';
 import { engineContainer, foundContainer } from '../model/test-containers.ts';
-import type { Observed } from './observe.ts';
+import type { Observed } from './observed.ts';
 import { planFor } from './test-plans.ts';
 import type { Workload } from './workload.ts';
 

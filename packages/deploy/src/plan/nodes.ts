@@ -8,7 +8,7 @@ import { safeOrder } from '../model/safe-order.ts';
 import { hasSchedule } from '../model/schedule.ts';
 import { type Batch, inBatches, withCanary } from './batches.ts';
 import { whyOutdated } from './changes.ts';
-import type { Observed } from './observe.ts';
+import type { Observed } from './observed.ts';
 import { call, type Part, removal, type Step } from './steps.ts';
 import { UNRESOLVED, type Workload } from './workload.ts';
 

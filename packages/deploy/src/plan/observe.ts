@@ -4,49 +4,20 @@ import { finishedIds, markFinished } from '../cluster/finished.ts';
 import { isDrained, readStatuses, workerState } from '../cluster/node-status.ts';
 import { halfReplaced } from '../cluster/overview/unfinished.ts';
 import type { DeployContext } from '../context.ts';
-import type { EngineNetwork } from '../engine/engine.ts';
 import { isStoodIn } from '../execute/in-place.ts';
-import { observeSharing, type Sharing } from '../gateway/observe.ts';
+import { observeSharing } from '../gateway/observe.ts';
 import { all } from '../model/async.ts';
-import { type FoundContainer, isLive } from '../model/container.ts';
-import type { EngineContainer } from '../model/engine-container.ts';
+import { isLive } from '../model/container.ts';
 import { leavingContainers, plainContainers } from '../model/labels.ts';
-import { type NameHolder, nameHolders } from '../model/name-holders.ts';
+import { nameHolders } from '../model/name-holders.ts';
 import { balancerName } from '../model/names.ts';
 import { serviceNodes } from '../model/nodes.ts';
 import { supportsPortHolders } from '../model/port-holders.ts';
 import { withEqualImages } from '../releases/equal-images.ts';
 import type { DesiredApp } from './desired.ts';
+import type { Observed } from './observed.ts';
 import { markLostPeers } from './peers.ts';
 import { containersOf, UNRESOLVED, type Workload } from './workload.ts';
-
-/** Everything that `plan` knows about a cluster. */
-export interface Observed {
-  /** The nodes and plain containers. One that runs the same content as a desired image has that image's ID. */
-  readonly containers: readonly FoundContainer[];
-  /** Replaced workers that were still in a job. */
-  readonly leaving: readonly FoundContainer[];
-  /** The cluster's name. */
-  readonly cluster: string;
-  /** All containers and networks of the engine. */
-  readonly all: readonly EngineContainer[];
-  readonly networks: readonly EngineNetwork[];
-  readonly missingVolumes: readonly string[];
-  /** The jobs whose last run did not succeed. */
-  readonly failedJobs: ReadonlySet<string>;
-  /** The running nodes that serve no requests, in services that are being scaled down. */
-  readonly unavailable: ReadonlySet<string>;
-  /** The workers that an interrupted replacement has left in their last job. The engine may be stopping them. */
-  readonly finishing: ReadonlySet<string>;
-  /** A stand-in is the only one that serves the ports of the first balancer. */
-  readonly isStoodIn: boolean;
-  /** The first balancer's next image supports port holders. */
-  readonly usesHolders: boolean;
-  readonly nameHolders: readonly NameHolder[];
-  readonly sharing: Sharing;
-  /** How long the last backup of each service took, in seconds. */
-  readonly backupSeconds?: ReadonlyMap<string, number>;
-}
 
 export async function observe(desired: DesiredApp, context: DeployContext): Promise<Observed> {
   const { name, engine } = context;

@@ -1,4 +1,5 @@
-import { planRepositoryCheck, withBackups } from '../backups/plan.ts';
+import { planLateTrials, planRepositoryCheck, withBackups } from '../backups/plan.ts';
+import { otherChange } from '../execute/change.ts';
 import { finishJobs } from '../execute/job.ts';
 import { createNetwork, ensureIpv6Network } from '../execute/networks.ts';
 import { all } from '../model/async.ts';
@@ -8,13 +9,13 @@ import { Names } from '../model/names.ts';
 import { acceptsRemoteIpv6, ipv6NetworkName } from '../model/networks.ts';
 import { keptVolumesText, unusedVolumes } from '../volumes/unused.ts';
 import { planSidecars } from './balancers.ts';
-import { type Change, otherChange, planChanges } from './changes.ts';
+import { planChanges } from './changes.ts';
 import type { DesiredApp } from './desired.ts';
 import { planFiles } from './files.ts';
-import { planGateway } from './gateway.ts';
+import { planDeparture, planGateway } from './gateway.ts';
 import { planNetworks, sharingNotes } from './networks.ts';
-import type { Observed } from './observe.ts';
-import type { Around, Planning } from './planning.ts';
+import type { Observed } from './observed.ts';
+import type { Around, Plan, Planning } from './planning.ts';
 import { planRestart } from './restart.ts';
 import type { Scheduler } from './scheduler.ts';
 import { planServices } from './services.ts';
@@ -22,12 +23,6 @@ import { call, removal, type Step, startedBy } from './steps.ts';
 import { planTeardown } from './teardown.ts';
 import { planTraffic } from './traffic.ts';
 import { containersOf, isSameService, type Workload } from './workload.ts';
-
-export interface Plan {
-  readonly steps: readonly Step[];
-  /** What the steps change, in their order. It is empty if the cluster is as desired. */
-  readonly changes: readonly Change[];
-}
 
 /** Returns the steps from the observed to the desired app. It does no I/O. */
 export function plan(
@@ -62,7 +57,7 @@ export function plan(
   const differing = planChanges(workloads, obsolete, containers, failedJobs);
   const changing = workloads.filter((each) => differing.some((change) => isSameService(change, each)));
   const notes = sharingNotes(changing, planning);
-  const services = planServices(differing, planning);
+  const services = planServices(differing, planning, planLateTrials);
   const gateway = planGateway(
     planning,
     changesIn(services).some(({ kind }) => kind === 'balancer'),
@@ -79,7 +74,7 @@ export function plan(
     ...unmanaged,
     ...gateway.last,
   ];
-  if (teardown) return asPlan([planTeardown(teardown, main, planning)]);
+  if (teardown) return asPlan([planTeardown(teardown, main, planDeparture(planning), planning)]);
 
   const changes = changesIn(main);
   return asPlan([

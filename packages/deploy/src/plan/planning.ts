@@ -1,6 +1,9 @@
+import type { SecretTexts } from '../cluster/secrets.ts';
+import type { Change } from '../execute/change.ts';
+import type { StepContext } from '../execute/step-context.ts';
 import type { Names } from '../model/names.ts';
 import type { DesiredApp } from './desired.ts';
-import type { Observed } from './observe.ts';
+import type { Observed } from './observed.ts';
 import type { Scheduler } from './scheduler.ts';
 import type { Step } from './steps.ts';
 
@@ -15,3 +18,16 @@ export interface Planning {
 
 /** Adds steps around those that change an app's services. */
 export type Around = (steps: readonly Step[], planning: Planning) => readonly Step[];
+
+export interface Plan {
+  readonly steps: readonly Step[];
+  /** What the steps change, in their order. It is empty if the cluster is as desired. */
+  readonly changes: readonly Change[];
+}
+
+/** A plan that the engine can run, with what its execution needs. */
+export interface CheckedPlan extends Plan {
+  readonly desired: DesiredApp;
+  readonly secrets: SecretTexts;
+  readonly beforeRemoval?: StepContext['beforeRemoval'];
+}

@@ -1,3 +1,4 @@
+import type { ServiceChange } from '../execute/change.ts';
 import { stopAndStart } from '../execute/containers.ts';
 import { type DesiredContainer, type FoundContainer, isScalable } from '../model/container.ts';
 import { differences } from '../model/differences.ts';
@@ -8,7 +9,7 @@ import { groupBySlot } from '../model/nodes.ts';
 import { safeOrder } from '../model/safe-order.ts';
 import { removeIdleStandIn, replaceInPlace } from './balancers.ts';
 import { type Batch, inBatches, RESTARTED, withCanary } from './batches.ts';
-import { countOf, type ServiceChange } from './changes.ts';
+import { countOf } from './changes.ts';
 import type { Planning } from './planning.ts';
 import { replacement } from './replacement.ts';
 import { announced, call, type Step } from './steps.ts';

@@ -1,6 +1,6 @@
-/** Plans the changes of the balancers and the services, in their order. */
+/** Plans the changes of the balancers and the services, in their order. @param before returns the steps that precede these services */
 
-import { planLateTrials } from '../backups/plan.ts';
+import type { ServiceChange } from '../execute/change.ts';
 import { forgetService } from '../execute/forget-service.ts';
 import { runHook } from '../execute/job.ts';
 import { disconnectApps } from '../execute/networks.ts';
@@ -9,7 +9,6 @@ import { servesNames } from '../model/service-names.ts';
 import { untilAllReady } from '../readiness/wait.ts';
 import { planBalancers } from './balancers.ts';
 import { asOneBatch, canShare } from './batches.ts';
-import type { ServiceChange } from './changes.ts';
 import type { DesiredApp } from './desired.ts';
 import { NamePlan } from './names.ts';
 import { planNodes } from './nodes.ts';
@@ -23,7 +22,11 @@ import { blocks, mayOverlap, routeHolders } from './succession.ts';
 import { type Branch, inTurns, splitStage } from './turns.ts';
 import { containersOf, isSameService, type ServiceKey, type Workload } from './workload.ts';
 
-export function planServices(differing: readonly ServiceChange[], planning: Planning): Step[] {
+export function planServices(
+  differing: readonly ServiceChange[],
+  planning: Planning,
+  before: (workloads: readonly Workload[], planning: Planning) => Step[],
+): Step[] {
   const { desired, observed } = planning;
   const { workloads = [], whole } = desired;
   const naming = new NamePlan(differing, planning);
@@ -81,7 +84,7 @@ export function planServices(differing: readonly ServiceChange[], planning: Plan
       ...removeService(each, 'replaced', planning),
     ]);
     return [
-      { steps: [...making, ...planLateTrials(stage.workloads, planning)], workloads: [] },
+      { steps: [...making, ...before(stage.workloads, planning)], workloads: [] },
       ...parts,
       { steps: yielding, workloads: [] },
     ];

@@ -1,5 +1,6 @@
 /** Decides in which order the services of an app change. */
-import { allDependencies, isDeployed, type ServiceChange } from './changes.ts';
+import { isDeployed, type ServiceChange } from '../execute/change.ts';
+import { allDependencies } from './changes.ts';
 import type { Workload } from './workload.ts';
 
 /** Changes these services together, and waits until they are ready. */

@@ -1,11 +1,11 @@
 /** The vocabulary of a plan. */
 
+import type { Change } from '../execute/change.ts';
 import type { StepContext } from '../execute/step-context.ts';
 import type { DesiredContainer, FoundContainer } from '../model/container.ts';
 import type { Text } from '../model/message.ts';
 import type { PlainExpectation } from '../readiness/plain.ts';
 import type { Risk } from '../risks/risk.ts';
-import type { Change } from './changes.ts';
 
 /** Operations that succeed or are rolled back together. */
 export interface Step {

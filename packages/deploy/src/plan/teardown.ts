@@ -3,10 +3,10 @@
 import { allContainers } from '../cluster/cluster.ts';
 import { clearPending } from '../cluster/pending.ts';
 import type { EngineNetwork } from '../engine/engine.ts';
+import { otherChange } from '../execute/change.ts';
 import { removeAllHolders } from '../execute/holders.ts';
 import { disconnectApps, removeUnusedNetwork } from '../execute/networks.ts';
 import { removeAllCopies, removeNetwork, removeOneOffs, settleVolumes } from '../execute/teardown.ts';
-import { leaveAllGateways } from '../gateway/operations.ts';
 import type { FoundContainer } from '../model/container.ts';
 import { leavingContainers } from '../model/labels.ts';
 import { abbreviate, counted } from '../model/message.ts';
@@ -16,16 +16,23 @@ import { oneOffContainers } from '../model/one-off.ts';
 import { portHolders } from '../model/port-holders.ts';
 import { writtenMounts } from '../risks/data.ts';
 import { externalVolumes, type KeptVolume, unusedVolumes } from '../volumes/unused.ts';
-import { otherChange } from './changes.ts';
 import type { Teardown } from './desired.ts';
-import { leavingChanges } from './gateway.ts';
 import type { Planning } from './planning.ts';
 import type { Scheduler } from './scheduler.ts';
 import { call, type Step } from './steps.ts';
 
-/** @param serviceRemoval the steps that remove `teardown.service` */
-export function planTeardown(teardown: Teardown, serviceRemoval: readonly Step[], planning: Planning): Step {
-  const steps = teardown.service === undefined ? clusterRemoval(teardown, planning) : serviceRemoval;
+/**
+ * @param serviceRemoval the steps that remove `teardown.service`
+ * @param departure gives up what the cluster shares with other apps
+ */
+export function planTeardown(
+  teardown: Teardown,
+  serviceRemoval: readonly Step[],
+  departure: Step,
+  planning: Planning,
+): Step {
+  const steps =
+    teardown.service === undefined ? clusterRemoval(teardown, departure, planning) : serviceRemoval;
   const doomed = teardown.deletesVolumes ? vacatedVolumes(teardown).map(({ source }) => source) : [];
   return {
     changes: [
@@ -57,6 +64,7 @@ export function vacatedVolumes(teardown: Teardown): KeptVolume[] {
 
 function clusterRemoval(
   { cluster, history, networks, deletesVolumes }: Teardown,
+  departure: Step,
   { scheduler, observed }: Planning,
 ): Step[] {
   const { first = [], last = [] } = scheduler?.teardown(!deletesVolumes) ?? {};
@@ -78,8 +86,7 @@ function clusterRemoval(
     // Balancers stop first, so that requests in flight complete while the nodes still respond. Databases stop last.
     roleRemoval('balancer', containers, scheduler),
     {
-      changes: leavingChanges(former, cluster.name),
-      operations: [call('leave gateway', (context) => leaveAllGateways(former, context))],
+      ...departure,
       cleanup: [call('remove holders', removeAllHolders)],
     },
     roleRemoval('backend', containers, scheduler),

@@ -2,8 +2,9 @@
 
 import type { FoundContainer } from '../model/container.ts';
 import type { DesiredApp } from './desired.ts';
-import type { Observed } from './observe.ts';
-import { type Plan, plan } from './plan.ts';
+import type { Observed } from './observed.ts';
+import { plan } from './plan.ts';
+import type { Plan } from './planning.ts';
 import { namesOf, type Operation, type Step } from './steps.ts';
 
 export function planFor(

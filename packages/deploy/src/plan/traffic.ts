@@ -1,5 +1,6 @@
 /** Plans the changes to which containers receive requests: `add`, `remove`, `drain` and `maintenance`. */
 
+import { otherChange } from '../execute/change.ts';
 import type { DrainResult } from '../execute/drain.ts';
 import { disconnectApps } from '../execute/networks.ts';
 import {
@@ -11,7 +12,6 @@ import {
 } from '../execute/traffic.ts';
 import { type DesiredContainer, displayName, type FoundContainer } from '../model/container.ts';
 import type { EngineContainer } from '../model/engine-container.ts';
-import { otherChange } from './changes.ts';
 import { call, type Step } from './steps.ts';
 
 export interface DesiredTraffic {

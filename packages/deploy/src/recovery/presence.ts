@@ -1,13 +1,14 @@
 /** Finds out whether a server has the data with which a service would start. */
+
+import { databaseMounts } from '../backups/database-mounts.ts';
 import { dataVolumes } from '../backups/spec.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Engine } from '../engine/engine.ts';
 import { all } from '../model/async.ts';
 import { type BackupEntry, isDump } from '../model/built-in.ts';
 import { isLive, type Spec } from '../model/container.ts';
-import { isAnonymous, type Mount, mountPath } from '../model/mounts.ts';
+import { isAnonymous, type Mount, mountPath, overlaps } from '../model/mounts.ts';
 import { serviceContainers } from '../plan/workload.ts';
-import { databaseMounts, overlaps } from '../restore/parts.ts';
 import { writtenMounts } from '../risks/data.ts';
 
 /** A service with backups, as the app file describes it. */

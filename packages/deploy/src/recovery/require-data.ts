@@ -2,12 +2,12 @@ import { backupsAmong, runningBackups, runningWorkload } from '../backups/deploy
 import { listSnapshots } from '../backups/program.ts';
 import { dataVolumes } from '../backups/spec.ts';
 import type { DriverContext } from '../driver.ts';
+import type { ServiceChange } from '../execute/change.ts';
 import { all } from '../model/async.ts';
 import { isLive, type Spec } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
 import { msg, suggest } from '../model/message.ts';
 import { mountPath } from '../model/mounts.ts';
-import type { ServiceChange } from '../plan/changes.ts';
 import type { DesiredApp } from '../plan/desired.ts';
 import { serviceContainers } from '../plan/workload.ts';
 import { History } from '../releases/history.ts';

@@ -7,10 +7,11 @@ import type { Cluster } from '../cluster/cluster.ts';
 import { finishedIds } from '../cluster/finished.ts';
 import { halfReplaced } from '../cluster/overview/unfinished.ts';
 import { pendingRelease } from '../cluster/pending.ts';
+import { isDeployed, type ServiceChange } from '../execute/change.ts';
 import type { FoundContainer } from '../model/container.ts';
 import { serviceEndpoints } from '../model/endpoints.ts';
 import { volumeSource } from '../model/mounts.ts';
-import { countOf, isDeployed, planChanges, type ServiceChange } from '../plan/changes.ts';
+import { countOf, planChanges } from '../plan/changes.ts';
 import type { DesiredApp } from '../plan/desired.ts';
 import { rejectHandovers } from '../plan/succession.ts';
 import {

@@ -4,12 +4,13 @@ import { isDeepStrictEqual } from 'node:util';
 import { backupsAmong, runningBackups } from '../backups/deployed.ts';
 import { type Cluster, readCluster } from '../cluster/cluster.ts';
 import { clearPending, markPending, pendingRelease } from '../cluster/pending.ts';
+import { isDeployed, serviceChanges } from '../execute/change.ts';
 import { KEPT_ADVICE } from '../execute/start.ts';
 import { CliError } from '../model/errors.ts';
 import { msg, suggest, type Text } from '../model/message.ts';
 import { nameHolders } from '../model/name-holders.ts';
 import type { Progress } from '../model/progress.ts';
-import { allDependencies, isDeployed, planChanges, serviceChanges } from '../plan/changes.ts';
+import { allDependencies, planChanges } from '../plan/changes.ts';
 import type { DesiredApp, Failure, ReleaseRecord } from '../plan/desired.ts';
 import {
   containersOf,

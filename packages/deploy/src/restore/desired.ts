@@ -1,6 +1,7 @@
 /** Works out what a restore touches. It only reads. */
 
 import { REPOSITORY_DIRECTORY } from '@rollcall/backup';
+import { databaseMounts } from '../backups/database-mounts.ts';
 import { runningBackups, runningWorkload } from '../backups/deployed.ts';
 import { backedUpVolumes, dataVolumes } from '../backups/spec.ts';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -16,13 +17,13 @@ import { isAnonymous, type Mount, mountOf, volumeSource } from '../model/mounts.
 import { containersOf, serviceContainers, serviceKeys, type Workload } from '../plan/workload.ts';
 import { readyNow } from '../readiness/wait.ts';
 import type { History } from '../releases/history.ts';
-import { type DataOwner, databaseMounts, locationsOf, planParts } from './parts.ts';
+import { type DataOwner, locationsOf, planParts } from './parts.ts';
 import type { DesiredRestore } from './plan.ts';
 import { describeContainers } from './pruned.ts';
-import type { Part, RestoreRecord, Writer } from './record.ts';
+import type { Part, RestoreRecord, Writer, WriterWorkload } from './record.ts';
 import type { RestoreTarget } from './stage.ts';
 import { keptName } from './swap.ts';
-import { findWriters, rejectOtherWriters, type WriterWorkload } from './writers.ts';
+import { findWriters, rejectOtherWriters } from './writers.ts';
 
 export interface RestoreRequest {
   readonly mode: 'restore' | 'check';
@@ -90,8 +91,12 @@ export function repositoryDirectories(backups: readonly Workload[]): string[] {
 export async function ownersOf(
   targets: readonly RestoreTarget[],
   mountsOf: (workload: Workload) => readonly Mount[] | Promise<readonly Mount[]>,
-  { engine }: Cluster,
+  cluster: Cluster,
 ): Promise<DataOwner[]> {
+  const { engine } = cluster;
+  const savedAsFiles = [...runningBackups(cluster), ...targets.map(({ backup }) => backup)].flatMap(
+    ({ spec }) => (spec.backup && !isDump(spec.backup.kind) ? Object.values(backedUpVolumes(spec)) : []),
+  );
   const rank = ({ snapshot }: RestoreTarget) => ['sqlite', 'volumes'].indexOf(snapshot.kind);
   return await all(
     targets.toSorted((a, b) => rank(a) - rank(b)),
@@ -112,7 +117,11 @@ export async function ownersOf(
       const saved = owner.data.filter(
         (each) => !written.includes(each) && each.path in backedUpVolumes(backup.spec),
       );
-      return { ...owner, data: [...written, ...saved], onlyFiles: saved };
+      // A volume that it shares is restored with the service that lists it.
+      const data = [...written, ...saved].filter(
+        ({ path, source }) => !(path in backedUpVolumes(backup.spec) && savedAsFiles.includes(source)),
+      );
+      return { ...owner, data, onlyFiles: saved };
     },
   );
 }

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
+import { databaseMounts } from '../backups/database-mounts.ts';
 import { mountOf } from '../model/mounts.ts';
-import { type DataOwner, databaseMounts, planParts } from './parts.ts';
+import { type DataOwner, planParts } from './parts.ts';
 
 function owner(service: string, sources: Record<string, string>, subpaths = {}): DataOwner {
   const mounts = Object.entries(sources).map((entry) => mountOf(...entry));

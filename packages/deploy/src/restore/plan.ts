@@ -2,17 +2,17 @@
 
 import type { SwapReport } from '@rollcall/backup';
 import { BackupHold } from '../backups/operations.ts';
+import { type Change, otherChange } from '../execute/change.ts';
 import { finishJobs } from '../execute/job.ts';
 import type { StepContext } from '../execute/step-context.ts';
 import { isDump } from '../model/built-in.ts';
-import { type Change, otherChange } from '../plan/changes.ts';
 import type { DesiredApp } from '../plan/desired.ts';
 import type { Placement } from '../plan/scheduler.ts';
 import { call, type Operation, type Step } from '../plan/steps.ts';
 import { containersOf } from '../plan/workload.ts';
 import { type Risk, riskyChanges } from '../risks/risk.ts';
 import { keepSecrets } from './pruned.ts';
-import { markRestore, type RestoreRecord, removeScratch } from './record.ts';
+import { markRestore, type RestoreRecord, removeScratch, type WriterWorkload } from './record.ts';
 import {
   adoptSnapshots,
   commit,
@@ -26,14 +26,7 @@ import {
 import { snapshotText } from './snapshot-text.ts';
 import { type RestoreTarget, stage, withNewData } from './stage.ts';
 import { createKept, runSwap, type StagedPart, stagedFromKept } from './swap.ts';
-import {
-  isRouted,
-  rejectOtherWriters,
-  splitWriters,
-  startWriters,
-  stopWriters,
-  type WriterWorkload,
-} from './writers.ts';
+import { isRouted, rejectOtherWriters, splitWriters, startWriters, stopWriters } from './writers.ts';
 
 export interface DesiredRestore {
   /** `check` stops before anything changes. `fill` is for a server on which the data is not in use yet. */

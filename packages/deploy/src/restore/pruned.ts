@@ -2,21 +2,20 @@
 
 import type { Cluster } from '../cluster/cluster.ts';
 import { allContainers } from '../cluster/cluster.ts';
+import { restoreMarker } from '../cluster/markers.ts';
 import { markPending, NO_RELEASE } from '../cluster/pending.ts';
 import { collectSecrets } from '../cluster/secrets.ts';
 import { create } from '../execute/containers.ts';
-import { isRecoverable } from '../execute/execute.ts';
 import type { StepContext } from '../execute/step-context.ts';
 import type { FoundContainer, Spec } from '../model/container.ts';
+import { isRecoverable } from '../model/errors.ts';
 import { networkLabels } from '../model/labels.ts';
 import { msg, suggest } from '../model/message.ts';
 import { isAnonymous } from '../model/mounts.ts';
 import type { Placement } from '../plan/scheduler.ts';
 import { containersOf } from '../plan/workload.ts';
 import { History } from '../releases/history.ts';
-import type { RestoreRecord, Writer } from './record.ts';
-import { markerName } from './record.ts';
-import type { WriterWorkload } from './writers.ts';
+import type { RestoreRecord, Writer, WriterWorkload } from './record.ts';
 
 export function describeContainers(containers: readonly FoundContainer[]): Writer['containers'] {
   return containers.flatMap(({ node, slot, spec, imageId, mounts }) => {
@@ -31,7 +30,7 @@ export async function keepSecrets({ writers }: RestoreRecord, context: StepConte
   const specs = writers.flatMap(({ containers = [] }) => containers.map(({ spec }) => spec));
   const secrets = await collectSecrets(specs, context.secrets, allContainers(context), engine);
   const files = new Map([...secrets].map(([version, content]) => [version, content.toString('base64')]));
-  if (files.size > 0) await engine.volumes.writeFiles(markerName(name), files);
+  if (files.size > 0) await engine.volumes.writeFiles(restoreMarker(name), files);
 }
 
 /** @returns the placement with the containers as they are afterwards */
@@ -47,7 +46,7 @@ export async function recreatePruned(
     .filter((writer) => !containersOf(writer, observed.containers).some((each) => scheduler?.owns(each)))
     .flatMap(({ role, containers = [] }) => containers.map((each) => ({ ...each, role })))
     .filter(({ node }) => !allContainers(cluster).some((each) => each.node === node));
-  const stored = missing.length > 0 ? await engine.volumes.readFiles(markerName(name)) : [];
+  const stored = missing.length > 0 ? await engine.volumes.readFiles(restoreMarker(name)) : [];
   const secrets = new Map([...stored].map(([version, text]) => [version, Buffer.from(text, 'base64')]));
   for (const container of missing) {
     try {

@@ -2,14 +2,14 @@
 
 import * as v from 'valibot';
 import type { Cluster } from '../cluster/cluster.ts';
-import { setMarker } from '../cluster/markers.ts';
-import type { Overview } from '../cluster/overview/overview.ts';
+import { restoreMarker, setMarker } from '../cluster/markers.ts';
 import type { DeployContext } from '../context.ts';
 import { all, poll } from '../model/async.ts';
 import type { Spec } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
 import { RESTORE_LABEL, specSchema } from '../model/labels.ts';
 import { msg, suggest } from '../model/message.ts';
+import type { Workload } from '../plan/workload.ts';
 
 /** On the containers and volumes that do not outlast a restore. Its value is the cluster's name. */
 export const SCRATCH_LABEL = 'rollcall.scratch';
@@ -74,11 +74,9 @@ export type RestoreRecord = v.InferOutput<typeof record>;
 
 type Place = Pick<DeployContext, 'name' | 'engine' | 'clock'>;
 
-export const markerName = (cluster: string) => `rollcall.restore.${cluster}`;
-
 /** @throws CliError `RESTORE_FAILED` if the record is unreadable */
 export function unfinishedRestore({ name, all }: Pick<Cluster, 'name' | 'all'>): RestoreRecord | undefined {
-  const marker = all.find((each) => each.name === markerName(name));
+  const marker = all.find((each) => each.name === restoreMarker(name));
   if (!marker) return undefined;
   const parsed = v.safeParse(v.pipe(v.string(), v.parseJson(), record), marker.labels[RESTORE_LABEL]);
   if (parsed.success) return parsed.output;
@@ -91,12 +89,6 @@ export function unfinishedRestore({ name, all }: Pick<Cluster, 'name' | 'all'>):
   );
 }
 
-export function restoreProblems({ name, all }: Cluster): Overview['problems'] {
-  if (!all.some((each) => each.name === markerName(name))) return [];
-  const problem = msg`a restore has not finished; unless it is still running, run ${suggest('restore --resume')}`;
-  return [{ node: name, problem }];
-}
-
 /** For commands without the cluster's lock, which cannot resume it. @throws CliError `VOLUME_IN_USE` */
 export function rejectDuringRestore(cluster: Cluster, service?: string): void {
   if (!unfinishedRestore(cluster)?.writers.some((each) => each.service === (service ?? each.service))) return;
@@ -107,7 +99,7 @@ export function rejectDuringRestore(cluster: Cluster, service?: string): void {
 
 export async function markRestore(restore: RestoreRecord, place: Place): Promise<void> {
   const labels = { [RESTORE_LABEL]: JSON.stringify(restore) };
-  if (!(await setMarker(markerName(place.name), labels, place)))
+  if (!(await setMarker(restoreMarker(place.name), labels, place)))
     throw new CliError('CLUSTER_TAKEN_OVER', `another restore of ${place.name} has begun`);
   // Someone may have removed the record of an earlier one.
   await removeScratch(place);
@@ -122,3 +114,5 @@ export async function removeScratch({ name, engine, clock }: Place): Promise<voi
   });
   await all(await engine.volumes.list(`${SCRATCH_LABEL}=${name}`), (each) => engine.removeVolume(each.name));
 }
+
+export type WriterWorkload = Workload & Omit<Writer, 'dependsOn'>;

@@ -1,13 +1,13 @@
 import { tcpPortOf } from '@rollcall/membership';
 import { runningBackups } from '../backups/deployed.ts';
 import { runBackupProgram } from '../backups/program.ts';
-import { removeMarker } from '../cluster/markers.ts';
-import { isRecoverable, runSteps } from '../execute/execute.ts';
+import { removeMarker, restoreMarker } from '../cluster/markers.ts';
+import { runSteps } from '../execute/execute.ts';
 import { finishJobs } from '../execute/job.ts';
 import type { StepContext } from '../execute/step-context.ts';
 import { all } from '../model/async.ts';
 import { isLive } from '../model/container.ts';
-import { CliError, Interruption } from '../model/errors.ts';
+import { CliError, Interruption, isRecoverable } from '../model/errors.ts';
 import { msg, suggest } from '../model/message.ts';
 import { HOLDER_LABEL, oneOffContainers } from '../model/one-off.ts';
 import type { Placement } from '../plan/scheduler.ts';
@@ -15,9 +15,9 @@ import { call, type Operation, type Step } from '../plan/steps.ts';
 import { containersOf } from '../plan/workload.ts';
 import { readyNow } from '../readiness/wait.ts';
 import { recreatePruned } from './pruned.ts';
-import { markerName, type RestoreRecord, removeScratch, SCRATCH_LABEL } from './record.ts';
+import { type RestoreRecord, removeScratch, SCRATCH_LABEL, type WriterWorkload } from './record.ts';
 import { runSwap } from './swap.ts';
-import { isRouted, splitWriters, startWriters, stopWriters, type WriterWorkload } from './writers.ts';
+import { isRouted, splitWriters, startWriters, stopWriters } from './writers.ts';
 
 interface Restoring {
   readonly record: RestoreRecord;
@@ -129,7 +129,7 @@ async function haltSwap(record: RestoreRecord, context: StepContext) {
 
 export async function discard(context: StepContext): Promise<void> {
   await removeScratch(context);
-  await removeMarker(markerName(context.name), context);
+  await removeMarker(restoreMarker(context.name), context);
 }
 
 export async function commit({ kept }: RestoreRecord, hasKept: boolean, context: StepContext): Promise<void> {

@@ -95,6 +95,10 @@ export async function stage(
   const files = downloaded
     .filter((_, index) => (report?.parts[index]?.staged ?? 'nothing') !== 'nothing')
     .filter(({ path }) => path in backedUpVolumes(backup.spec));
+  for (const { path } of parts.filter(
+    (part) => part.hasOnlyFiles && !files.some((each) => each.path === part.path),
+  ))
+    progress.done(service, `${path} is not in the backup, and stays as it is`);
   if (files.length === 0) await engine.removeVolume(download);
   const summary = [
     loaded.summary,

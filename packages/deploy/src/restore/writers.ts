@@ -10,18 +10,16 @@ import type { Spec } from '../model/container.ts';
 import { isNamedWorker } from '../model/endpoints.ts';
 import { CliError } from '../model/errors.ts';
 import { restartPolicyOf } from '../model/extra-settings.ts';
-import { isBelow } from '../model/mounts.ts';
+import { isBelow, overlaps } from '../model/mounts.ts';
 import { hasSchedule } from '../model/schedule.ts';
 import { allDependencies, planChanges } from '../plan/changes.ts';
 import type { Placement } from '../plan/scheduler.ts';
 import { planStages } from '../plan/stages.ts';
 import { call, type Operation } from '../plan/steps.ts';
 import { containersOf, serviceContainers, type Workload } from '../plan/workload.ts';
-import { locationOf, locationsOf, overlaps } from './parts.ts';
+import { locationOf, locationsOf } from './parts.ts';
 import { recreatePruned } from './pruned.ts';
-import type { Part, Writer } from './record.ts';
-
-export type WriterWorkload = Workload & Omit<Writer, 'dependsOn'>;
+import type { Part, WriterWorkload } from './record.ts';
 
 export const isRouted = ({ role, spec }: Workload) => role === 'backend' && !isNamedWorker(spec);
 

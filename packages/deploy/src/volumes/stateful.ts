@@ -3,13 +3,13 @@
 import { tcpPortOf } from '@rollcall/membership';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Engine } from '../engine/engine.ts';
+import { serviceChanges } from '../execute/change.ts';
 import { all } from '../model/async.ts';
 import type { FoundContainer, Spec } from '../model/container.ts';
 import { isReadOnlyVolume, volumeTarget } from '../model/mounts.ts';
 import { serviceNodes } from '../model/nodes.ts';
 import { routesVariable } from '../model/service-variables.ts';
-import { serviceChanges } from '../plan/changes.ts';
-import type { CheckedPlan } from '../plan/checked-plan.ts';
+import type { CheckedPlan } from '../plan/planning.ts';
 import { isSameService, type Workload } from '../plan/workload.ts';
 
 /** Where the nodes of a service write data. */

@@ -38,7 +38,8 @@ export class DockerContainerFiles implements ContainerFiles {
     this.#find = find;
   }
 
-  async changes(id: string): Promise<FileChanges> {
+  async changes(id: string): Promise<FileChanges | undefined> {
+    if (!(await this.#find(id))) return undefined;
     const list = (container: Container, attempts: number): Promise<{ Path: string; Kind: number }[] | null> =>
       container
         .changes()
@@ -148,7 +149,7 @@ export class DockerContainerFiles implements ContainerFiles {
 async function repack(
   source: Container,
   root: string,
-  { paths, except, maxBytes }: FileCopy,
+  { paths, except, maxBytes, signal }: FileCopy,
   archive: Pack,
 ): Promise<boolean> {
   let room = maxBytes ?? Number.POSITIVE_INFINITY;
@@ -163,6 +164,8 @@ async function repack(
       posix.join(root, from, '.'),
       async ({ name, linkname, type, size = 0, mode, uid, gid, mtime }, content) => {
         if (except.some((each) => isBelow(`${below(from, name)}/`, each))) return true;
+        // An earlier path may lie within this one.
+        if (below(from, name) !== from && paths.has(below(from, name))) return true;
         if (size > room) {
           isWhole = false;
           return false;
@@ -182,7 +185,7 @@ async function repack(
           gid,
           mtime,
         };
-        if (type === 'file') await pipeline(content, archive.entry(header));
+        if (type === 'file') await pipeline(content, archive.entry(header), signal ? { signal } : {});
         else archive.entry(header, Buffer.alloc(0));
         return true;
       },

@@ -13,8 +13,6 @@ import { pruneWrapCache } from './build-cache.ts';
 import { withUnstartedContainer } from './unstarted-container.ts';
 import { ORIGINAL_TAG } from './wrap-recipe.ts';
 
-export const RUNTIME_IMAGE = 'rollcall/runtime';
-
 /** The containerd store compresses each new layer. At the default level, that is most of a wrap's time. */
 const FAST_EXPORT = {
   outputs: JSON.stringify([{ Type: 'moby', Attrs: { compression: 'gzip', 'compression-level': '1' } }]),

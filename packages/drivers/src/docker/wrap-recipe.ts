@@ -84,3 +84,5 @@ export function signalForS6(given: string): string {
   if (from === 'MAX') return String(64 - Number(distance));
   return `SIG${name}`;
 }
+
+export const RUNTIME_IMAGE = 'rollcall/runtime';

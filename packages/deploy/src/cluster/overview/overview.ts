@@ -1,4 +1,3 @@
-import type { RestoreTest } from '../../backups/records.ts';
 import type { ComposeOrigin } from '../../model/container.ts';
 import {
   type ContainerState,
@@ -250,4 +249,16 @@ export function containerLine(container: FoundContainer, exitCode: number | unde
     ...(compose && { compose: { project: compose.project, service: compose.service } }),
     ...(isPlaceholder(container) && { isMemory: true as const }),
   };
+}
+
+export interface RestoreTest {
+  /** The service whose data is backed up. */
+  readonly service: string;
+  /** The service of its backup node. */
+  readonly job: string;
+  /** When a restore, or a test of one, last worked; in ISO 8601. */
+  readonly passedAt: string | null;
+  readonly summary: string | null;
+  /** Why the last test failed, and the steps that repair it. */
+  readonly failure: { readonly cause: string; readonly advice: readonly Text[] } | null;
 }

@@ -1,7 +1,7 @@
 import type { FoundContainer } from '../../model/container.ts';
 import { msg, suggest } from '../../model/message.ts';
-import { restoreProblems } from '../../restore/record.ts';
 import { allContainers, type Cluster } from '../cluster.ts';
+import { restoreMarker } from '../markers.ts';
 import { NO_RELEASE, pendingRelease } from '../pending.ts';
 import type { Overview } from './overview.ts';
 
@@ -39,4 +39,10 @@ export function isLeftStopped({ id, state, host }: FoundContainer, cluster: Clus
   if (state === 'exited' && restoreProblems(cluster).length > 0) return true;
   if (state === 'created' && host === undefined && pendingRelease(cluster) !== undefined) return true;
   return ['created', 'exited'].includes(state) && halfReplaced(cluster).some((each) => each.id === id);
+}
+
+export function restoreProblems({ name, all }: Cluster): Overview['problems'] {
+  if (!all.some((each) => each.name === restoreMarker(name))) return [];
+  const problem = msg`a restore has not finished; unless it is still running, run ${suggest('restore --resume')}`;
+  return [{ node: name, problem }];
 }

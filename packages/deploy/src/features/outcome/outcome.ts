@@ -2,6 +2,8 @@
 
 import { runningBackups } from '../../backups/deployed.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
+import type { Change } from '../../execute/change.ts';
+import { serviceChanges } from '../../execute/change.ts';
 import type { StepContext } from '../../execute/step-context.ts';
 import type { Waiting } from '../../model/async.ts';
 import { all, poll } from '../../model/async.ts';
@@ -9,10 +11,8 @@ import { isLive, isPlaceholder } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
 import type { Text } from '../../model/message.ts';
 import { abbreviate, counted, msg, suggest } from '../../model/message.ts';
-import type { Change } from '../../plan/changes.ts';
-import { serviceChanges } from '../../plan/changes.ts';
-import type { CheckedPlan } from '../../plan/checked-plan.ts';
 import type { DesiredApp, Failure } from '../../plan/desired.ts';
+import type { CheckedPlan } from '../../plan/planning.ts';
 import { ROLLED_BACK } from '../../plan/replacement.ts';
 import { call } from '../../plan/steps.ts';
 import { containersOf, serviceContainers } from '../../plan/workload.ts';

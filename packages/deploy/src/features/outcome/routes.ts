@@ -21,6 +21,8 @@ const AT_ONCE = 3;
 export interface Entrance {
   readonly service: string;
   readonly url: URL;
+  /** The balancer itself redirects to another host, so that is expected to be one of its own. */
+  readonly redirectsHost?: boolean;
   /** A plain container that clients reach at its own port. */
   readonly direct?: ProbeTarget;
 }
@@ -39,7 +41,8 @@ export function entrancesOf(cluster: Cluster): Entrance[] {
       return [];
     if (role === 'backend') {
       const env = { ...spec.env, ...(spec.routes && { [routesVariable.name]: spec.routes.join() }) };
-      return probedUrls(env, ROUTES_MAX).map((url) => ({ service, url }));
+      const redirectsHost = /redirect-host/.test(spec.env['ROLLCALL_SET'] ?? '');
+      return probedUrls(env, ROUTES_MAX).map((url) => ({ service, url, redirectsHost }));
     }
     const url = `http://${service}/`;
     const isWeb =
@@ -82,14 +85,18 @@ async function visit(entrance: Entrance, balancer: FoundContainer, cluster: Clus
     };
     const response = await sendRequest(cluster.engine, balancer, direct ?? own, url);
     if (!response) return [];
+    const isStray = !entrancesOf(cluster).some((each) =>
+      [url.hostname, 'localhost'].includes(each.url.hostname),
+    );
+    if (isStray && ('error' in response || response.status >= 404))
+      return result(entrance.redirectsHost ? 'failed' : 'rejected', 'no route has that host');
     // A balancer closes a connection that lacks the PROXY protocol, or for which it has no certificate yet.
     if ('error' in response)
-      return direct || response.error === 'timeout'
+      return direct || ['timeout', 'truncated'].includes(response.error)
         ? result('failed', `no response (${response.error})`)
         : [];
     const { status, next } = response;
-    if (status >= 500 || (url.hostname !== first.hostname && [404, 421].includes(status)))
-      return result('failed', status);
+    if (status >= 500) return result('failed', status);
     if (!next || direct || !isOwnSite(next, first, balancer, cluster))
       return result([400, 404].includes(status) ? 'rejected' : 'served', status);
     url = next;

@@ -6,9 +6,9 @@ import { isBelow } from '../../model/mounts.ts';
 
 /**
  * What makes a file data: `marker` and `upload` are data by their paths. `late` is if it was written after the app's
- * start, and any file is if it has a database's signature.
+ * start, and any file is if it has a database's signature. `configuration` is not, but a new volume receives it.
  */
-const HINTS = ['marker', 'database', 'upload', 'late', 'unknown'] as const;
+const HINTS = ['marker', 'database', 'upload', 'late', 'unknown', 'configuration'] as const;
 
 export interface Candidate {
   readonly path: string;
@@ -21,6 +21,8 @@ export interface Location {
   readonly path: string;
   /** It is one file among the app's code, where no volume can be mounted. */
   readonly isLoose: boolean;
+  /** The files in it that may be data. A volume further down may receive them all. */
+  readonly files?: readonly string[];
 }
 
 const anyOf = (words: string) => `(${words.trim().split(/\s+/).join('|')})`;
@@ -29,13 +31,13 @@ const directory = (words: string) => new RegExp(`/${anyOf(words)}(?=/)`, 'i');
 
 const SYSTEM = new RegExp(
   `^/${anyOf(`run(?!/rollcall/home/) var/(run|lock|spool) dev proc sys (opt|etc)/rollcall etc/(ssl|pki|alternatives)
-    (usr/(local/)?)?(s?bin|lib(64)?|libexec|include) usr/share/(doc|man|fonts|icons|locale|mime|pixmaps|zoneinfo)
+    (usr/(local/)?)?(lib(64)?|libexec|include) usr/share/(doc|man|fonts|icons|locale|mime|pixmaps|zoneinfo)
     var/lib/(apt|dpkg|rpm|dnf|nginx|apache2|php|postfix|clamav)`)}(/|$)`,
 );
 const TRANSIENT =
   directory(`[._]*te?mp ([^/]*[._-]|__py)?caches?_* logs? (flask_)?sessions? storage/(framework|debugbar)
-  node_modules (site|dist)-packages vendor go/pkg thumb(nail)?s (google-)?chrom(e|ium) libreoffice matplotlib nltk_data
-  \\.(next|nuxt|output|svelte-kit|npm|yarn|pnpm-store|bun|deno|bundle|gem|m2|gradle|cargo|nuget|dotnet|venv|git|pm2|pki|mozilla)`);
+  node_modules (site|dist)-packages (?<!/(media|uploads)/.*)vendor go/pkg thumb(nail)?s (google-)?chrom(e|ium) libreoffice matplotlib nltk_data
+  \\.(next(?!/standalone)|nuxt|output|svelte-kit|npm|yarn|pnpm-store|bun|deno|bundle|gem|m2|gradle|cargo|nuget|dotnet|venv|git|pm2|pki|mozilla)`);
 const TRANSIENT_FILE =
   /(\.(log(\.[\w-]+)*|pid|sock|lock|tmp|pyc)|-(shm|journal)|\/(celerybeat-schedule[^/]*|\.coverage|core)|cache\.(db|sqlite3?)(-wal)?)$/i;
 const CODE =
@@ -103,7 +105,8 @@ export function findCandidates(changes: FileChanges, skipped: readonly string[])
 function hintOf(path: string, isBuilt: boolean): Candidate['hint'] | undefined {
   if (MARKER.test(path) || JSON_DATABASE.test(path)) return 'marker';
   if (DATABASE_NAME.test(path)) return 'database';
-  if (/\/(\.[^/]*|index\.(html|php))$/.test(path)) return undefined;
+  const other = isBuilt ? undefined : 'configuration';
+  if (/\/(\.[^/]*|index\.(html|php))$/.test(path)) return other;
   const isAsset = isBuilt && ASSET_DIRECTORY.test(path);
   // Libraries have directories such as `uploads` too, but deeper than `static/uploads`.
   if (
@@ -112,8 +115,9 @@ function hintOf(path: string, isBuilt: boolean): Candidate['hint'] | undefined {
     !/\.(php|py|js)$/.test(path)
   )
     return 'upload';
-  if (isAsset) return DOCUMENT.test(path) ? 'late' : undefined;
-  if (CODE.test(path)) return DATA_DIRECTORY.test(path) && /\.json$/.test(path) ? 'late' : undefined;
+  if (isAsset || (ASSET_DIRECTORY.test(path) && DOCUMENT.test(path)))
+    return DOCUMENT.test(path) ? 'late' : undefined;
+  if (CODE.test(path)) return DATA_DIRECTORY.test(path) && /\.json$/.test(path) ? 'late' : other;
   if (STORAGE_DIRECTORY.test(path) || (DOCUMENT.test(path) && !isBuilt)) return 'upload';
   return DOCUMENT.test(path) || DATA_DIRECTORY.test(path) ? 'late' : 'unknown';
 }

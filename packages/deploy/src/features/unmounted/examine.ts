@@ -24,6 +24,8 @@ export interface Examined {
   readonly locations: readonly Location[];
   /** Other files that it has written, and that may be data in an unknown format. */
   readonly written: readonly string[];
+  /** The files with a database's signature. */
+  readonly databases: readonly string[];
 }
 
 export function mountedPaths({ mounts, spec }: FoundContainer): string[] {
@@ -34,19 +36,25 @@ export function mountedPaths({ mounts, spec }: FoundContainer): string[] {
   ];
 }
 
+/** @returns undefined if its files are out of reach */
 export async function examine(
   container: FoundContainer,
   disposable: readonly string[],
   files: ContainerFiles,
   engine: Engine,
-): Promise<Examined> {
+): Promise<Examined | undefined> {
   const { id, createdAt } = container;
   const changes = await files.changes(id);
-  const candidates = findCandidates(changes, [...mountedPaths(container), ...disposable]);
+  if (!changes) return undefined;
+  const listed = findCandidates(changes, [...mountedPaths(container), ...disposable]);
+  const candidates = listed.filter(({ hint }) => hint !== 'configuration');
   const { startedAt = createdAt } = candidates.some(({ hint }) => hint === 'late')
     ? await engine.life(id)
     : {};
-  const written: string[] = [];
+  const written = listed
+    .filter(({ hint, path }) => hint === 'configuration' && changes.get(path))
+    .map(({ path }) => path);
+  const databases: string[] = [];
   const judge = async ({ path, hint }: Candidate): Promise<Location[]> => {
     const { size = 0, modifiedAt = 0 } = (await files.stat(id, path)) ?? {};
     // A recursive chown changes the image's files without writing to them. `docker cp` and `mv` keep a file's time.
@@ -59,9 +67,9 @@ export async function examine(
     if (hint === 'upload' || (hint === 'late' && isLate)) return [locate(path, 'files', changes)];
     if (isDocument(path)) return [];
     written.push(path);
-    return hint === 'marker' || hasDatabaseSignature(await files.head(id, path))
-      ? [locate(path, 'database', changes)]
-      : [];
+    if (hint !== 'marker' && !hasDatabaseSignature(await files.head(id, path))) return [];
+    databases.push(path);
+    return [locate(path, 'database', changes)];
   };
 
   const found: Location[] = [];
@@ -81,7 +89,11 @@ export async function examine(
   const siblings = candidates
     .filter(({ path }) => loose.has(groupOf(path)) && !outermost.some((each) => each.path === path))
     .map(({ path }): Location => ({ kind: 'files', path, isLoose: true }));
-  return { container, disposable, locations: [...outermost, ...siblings], written };
+  const locations = outermost.map((each) => ({
+    ...each,
+    files: candidates.map(({ path }) => path).filter((path) => isBelow(path, each.path)),
+  }));
+  return { container, disposable, locations: [...locations, ...siblings], written, databases };
 }
 
 const groupOf = (path: string) => `${posix.dirname(path)}/*${posix.extname(path)}`;

@@ -1,17 +1,16 @@
 /** Keeps a plan from silently deleting the data that containers hold outside their mounts. */
 
+import { bypassedVolumeRisks } from './risks.ts';
+import { dataVolumes } from '../../backups/spec.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { DeployContext } from '../../context.ts';
-import { isRecoverable } from '../../execute/execute.ts';
+import { serviceChanges } from '../../execute/change.ts';
 import type { StepContext } from '../../execute/step-context.ts';
 import { all } from '../../model/async.ts';
 import type { FoundContainer } from '../../model/container.ts';
-import { CliError } from '../../model/errors.ts';
-import { serviceChanges } from '../../plan/changes.ts';
-import type { CheckedPlan } from '../../plan/checked-plan.ts';
+import { CliError, isRecoverable } from '../../model/errors.ts';
 import type { DesiredApp } from '../../plan/desired.ts';
-import type { Plan } from '../../plan/plan.ts';
-import type { Around } from '../../plan/planning.ts';
+import type { Around, CheckedPlan, Plan } from '../../plan/planning.ts';
 import type { Placement } from '../../plan/scheduler.ts';
 import type { Step } from '../../plan/steps.ts';
 import { call } from '../../plan/steps.ts';
@@ -23,7 +22,7 @@ import { aroundMoves, findMoves, movedLocations, withMovedVolumes } from './move
 import { lossRisks, relocationRisks } from './risks.ts';
 
 /** A command plans again after it has shipped its images, from the same snapshot. */
-const examinations = new WeakMap<Cluster['all'], Map<string, Promise<Examined | CliError>>>();
+const examinations = new WeakMap<Cluster['all'], Map<string, Promise<Examined | CliError | undefined>>>();
 
 /** @param replan plans again, with a step around the changes of the services */
 export async function guardUnmountedData(
@@ -48,15 +47,17 @@ export async function guardUnmountedData(
   const known = examinations.get(context.all) ?? new Map<string, ReturnType<typeof read>>();
   examinations.set(context.all, known);
   const removed = removedContainers(planned, placement).filter((each) => !disposableOf(each).includes('/'));
-  const results = await all(removed, async (container) => {
-    const reading = known.get(container.id) ?? read(container);
-    known.set(container.id, reading);
-    return { container, result: await reading };
-  });
-  const examined = results.flatMap(({ result }) => (result instanceof CliError ? [] : [result]));
-  const suspects = results.filter(({ result }) => result instanceof CliError || result.locations.length > 0);
+  const results = await all(
+    removed.filter(({ spec }) => !spec?.readOnly),
+    async (container) => {
+      const reading = known.get(container.id) ?? read(container);
+      known.set(container.id, reading);
+      return { container, result: await reading };
+    },
+  );
+  const examined = results.flatMap(({ result }) => (result instanceof CliError ? [] : (result ?? [])));
+  const suspects = results.filter(({ result }) => result instanceof CliError || result?.locations.length);
   const moves = await findMoves(examined, desired, context);
-  if (suspects.length + moves.length === 0) return planned;
 
   const withoutMoved = (now: Examined): Examined => {
     const moved = examined
@@ -67,6 +68,10 @@ export async function guardUnmountedData(
       locations: now.locations.filter(({ path }) => !moved.some((each) => each.path === path)),
     };
   };
+  const getsVolume = ({ service }: FoundContainer) =>
+    desired.workloads?.some(
+      (each) => each.service === service && Object.keys(dataVolumes(each.spec)).length > 0,
+    );
   const risks = [
     ...results.flatMap(({ container, result }) =>
       result instanceof CliError
@@ -75,13 +80,28 @@ export async function guardUnmountedData(
     ),
     ...(await lossRisks(examined.map(withoutMoved), desired, files)),
     ...moves.flatMap(relocationRisks),
+    ...riskyChanges(
+      results
+        .filter(({ container, result }) => !result && getsVolume(container))
+        .map(
+          ({ container: { node } }) =>
+            `the files of ${node} do not move to its new volume, because there is no connection to its host`,
+        ),
+    ),
+    ...(
+      await all(
+        removed.filter(({ spec }) => spec?.readOnly),
+        (each) => bypassedVolumeRisks(each, engine),
+      )
+    ).flat(),
   ];
+  if (risks.length + moves.length === 0) return planned;
   // The app has kept writing since the plan.
   const beforeRemoval = async ({ id }: FoundContainer, step: StepContext) => {
     const suspect = suspects.find(({ container }) => container.id === id);
     if (!suspect) return;
     const found = [await read(suspect.container), suspect.result].find(
-      (each): each is Examined => !(each instanceof CliError),
+      (each): each is Examined => each !== undefined && !(each instanceof CliError),
     );
     if (found) await keepCopy(withoutMoved(found), files, step);
   };
@@ -114,9 +134,7 @@ function removedContainers(
     .filter((each) => ids.has(each.id) || isRescheduled(each))
     .filter(
       ({ role, state, spec }) =>
-        role !== 'balancer' &&
-        state !== 'created' &&
-        !(spec?.isBuiltIn || spec?.isJob || spec?.app || spec?.readOnly),
+        role !== 'balancer' && state !== 'created' && !(spec?.isBuiltIn || spec?.isJob || spec?.app),
     );
 }
 

@@ -1,5 +1,6 @@
 /** Keeps a copy of the data that would be removed with a container. */
 
+import { isBelow } from '../../model/mounts.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { ContainerFiles } from '../../engine/container-files.ts';
 import type { StepContext } from '../../execute/step-context.ts';
@@ -23,7 +24,7 @@ export async function createKeptVolume(volume: string, { name, engine }: Cluster
 
 /** @throws CliError `ENGINE_FAILED`, in which case the container must stay */
 export async function keepCopy(
-  { container, locations, disposable }: Examined,
+  { container, locations, disposable, databases }: Examined,
   files: ContainerFiles,
   context: StepContext,
 ): Promise<void> {
@@ -32,7 +33,8 @@ export async function keepCopy(
   const { name, progress } = context;
   progress.waiting(`the files of ${node} to be copied`);
   const into = await createKeptVolume(`${name}-${node}-files-${shortId(id)}`, context);
-  const paths = new Map(locations.flatMap(pathsOf).map((path) => [path, path]));
+  const first = databases.filter((path) => locations.some((each) => isBelow(path, each.path)));
+  const paths = new Map([...first, ...locations.flatMap(pathsOf)].map((path) => [path, path]));
   const except = [...mountedPaths(container), ...disposable];
   const isWhole = await files
     .copy({ from: { container: id }, into, paths, except, maxBytes: KEPT_BYTES_MAX })

@@ -1,5 +1,9 @@
 /** Gives a service's new, empty volume the files that its containers have at that path. */
 
+import { restore } from '../../execute/displace.ts';
+import { serviceContainers } from '../../plan/workload.ts';
+import type { FoundContainer } from '../../model/container.ts';
+import { isLive } from '../../model/container.ts';
 import { posix } from 'node:path';
 import { dataVolumes } from '../../backups/spec.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
@@ -7,6 +11,7 @@ import { readCluster } from '../../cluster/cluster.ts';
 import { markPending, NO_RELEASE, pendingRelease } from '../../cluster/pending.ts';
 import type { ContainerFiles } from '../../engine/container-files.ts';
 import type { VolumeDefinition } from '../../engine/volume-store.ts';
+import { otherChange } from '../../execute/change.ts';
 import type { StepContext } from '../../execute/step-context.ts';
 import { all } from '../../model/async.ts';
 import { isNamedWorker } from '../../model/endpoints.ts';
@@ -14,7 +19,6 @@ import { CliError } from '../../model/errors.ts';
 import { TEMPORARY_LABEL } from '../../model/labels.ts';
 import { abbreviate } from '../../model/message.ts';
 import { isBelow } from '../../model/mounts.ts';
-import { otherChange } from '../../plan/changes.ts';
 import type { DesiredApp, Failure, ReleaseRecord } from '../../plan/desired.ts';
 import type { Planning } from '../../plan/planning.ts';
 import type { Step } from '../../plan/steps.ts';
@@ -50,7 +54,9 @@ export function movedLocations({ path, from }: Pick<Move, 'path' | 'from'>, exam
 }
 
 export function belongsIn(location: Location, path: string): boolean {
-  return isWithin(location.path, path) || volumePathFor(location) === path;
+  const { files = [] } = location;
+  const hasAll = files.length > 0 && files.every((each) => isBelow(each, path));
+  return hasAll || isWithin(location.path, path) || volumePathFor(location) === path;
 }
 
 export async function findMoves(
@@ -178,14 +184,32 @@ export function aroundMoves(
         ...moves.map((move) => call('move files', (context) => fill(move, files, context))),
         ...inner.operations,
       ],
+      onInterrupt: [call('resume', (context) => resumeUnlessMoved(containers, moves, context))],
       rollback: {
         subject: 'the move of the files',
         operations: [{ do: 'restore', containers, regardless: [] }],
-        outcome:
-          'Containers that were not replaced still have their files, and the next deploy moves them again.',
+        outcome: 'Containers that were not replaced still have their files.',
       },
     },
   ];
+}
+
+/** Ctrl-C must not leave a service stopped. Once a successor has the volume, that one serves. */
+async function resumeUnlessMoved(
+  containers: readonly FoundContainer[],
+  moves: readonly Move[],
+  context: StepContext,
+): Promise<void> {
+  const mounted = serviceContainers(await context.read())
+    .filter(isLive)
+    .flatMap(({ mounts }) => mounts.map(({ source }) => source));
+  const left = containers.filter(
+    ({ service }) => !moves.some((move) => move.service === service && mounted.includes(move.source)),
+  );
+  await restore(
+    { do: 'restore', containers: left, regardless: [] },
+    { ...context, signal: new AbortController().signal },
+  );
 }
 
 /** @throws CliError `VOLUME_IN_USE` */
@@ -214,23 +238,26 @@ async function requireEmpty(
     });
 }
 
-async function fill(move: Move, files: ContainerFiles, { progress }: StepContext): Promise<void> {
+async function fill(move: Move, files: ContainerFiles, { progress, signal }: StepContext): Promise<void> {
   const { path, source: into } = move;
   for (const examined of move.from) {
     const { container, locations } = examined;
     const moved = movedLocations(move, examined);
-    const loose = moved.filter((each) => !isWithin(each.path, path)).flatMap(pathsOf);
+    const loose = moved.filter((each) => each.isLoose && !isWithin(each.path, path)).flatMap(pathsOf);
     const paths = new Map([[path, '/'], ...loose.map((each) => [each, `/${posix.basename(each)}`] as const)]);
     const others = locations
       .filter((each) => belongsIn(each, path) && !moved.includes(each))
       .flatMap(pathsOf);
     progress.waiting(`the files of ${container.node} to be copied`);
-    await files.copy({
-      from: { container: container.id },
-      into,
-      paths,
-      except: [...mountedPaths(container), ...others],
-    });
+    await files
+      .copy({
+        from: { container: container.id },
+        into,
+        paths,
+        except: [...mountedPaths(container), ...others],
+        signal,
+      })
+      .finally(() => signal.throwIfAborted());
     progress.done(container.node, `files copied to ${into}`);
   }
 }

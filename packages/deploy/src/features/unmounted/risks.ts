@@ -1,5 +1,10 @@
 /** The marked steps for data outside volumes, with the lines that would keep it. */
 
+import type { Engine } from '../../engine/engine.ts';
+import { shortId } from '../../model/kept-name.ts';
+import { execProgram } from '../../engine/exec-program.ts';
+import type { FoundContainer } from '../../model/container.ts';
+import { mountedPaths } from './examine.ts';
 import { posix } from 'node:path';
 import { dataVolumes } from '../../backups/spec.ts';
 import type { ContainerFiles } from '../../engine/container-files.ts';
@@ -33,14 +38,21 @@ export async function lossRisks(
       (bytes) => bytes > KEPT_BYTES_MAX,
     );
     const copy = isTooLarge
-      ? `only the first ${KEPT_SIZE_TEXT} is copied to a separate volume`
+      ? `it exceeds ${KEPT_SIZE_TEXT}, so the copy that stays may lack any of it`
       : `a copy of up to ${KEPT_SIZE_TEXT} stays in a separate volume`;
     const { spec, role } = workloads.find((each) => each.service === service) ?? own[0]?.container ?? {};
+    // The user expects a move, but the volume has other data, which may be that of a failed attempt.
+    const isMissed = Object.keys(dataVolumes(spec ?? {})).some((path) =>
+      locations.some(
+        (each) =>
+          belongsIn(each, path) && !own.some(({ container }) => mountedPaths(container).includes(path)),
+      ),
+    );
     return {
       kind: 'change',
       text: `${service} loses the data outside its volumes: ${abbreviate(locations.map(locationText))}; ${copy}`,
       advice: adviceFor(service, locations.slice(0, INLINE_ITEMS_MAX), spec, role === 'plain'),
-      ...(isTooLarge && { needsConsent: true }),
+      ...((isTooLarge || isMissed) && { needsConsent: true }),
     };
   });
 }
@@ -49,7 +61,7 @@ export async function lossRisks(
 export function relocationRisks(move: Move): Risk[] {
   const loose = move.from
     .flatMap((each) => movedLocations(move, each))
-    .filter(({ path }) => !isWithin(path, move.path));
+    .filter(({ path, isLoose }) => isLoose && !isWithin(path, move.path));
   const paths = abbreviate([...new Set(loose.map(({ path }) => printablePath(path)))]);
   return riskyChanges(
     paths
@@ -103,4 +115,28 @@ function adviceFor(
     ...relocations,
     `If you do not need it, add this to ${service}: x-rollcall: { ${disposable} }`,
   ];
+}
+
+const TEMPORARY_HOME = '/run/rollcall/home';
+/** Prints each mount in its arguments for which that directory has a namesake with content, and then the namesake. */
+const FIND_BYPASSED = `for mount; do rest=$mount; while [ "$rest" != "\${rest#*/}" ]; do rest=\${rest#*/}; path=${TEMPORARY_HOME}/$rest
+  [ "$(realpath "$path")" = "$path" ] && [ -n "$(ls -A "$path")" ] && echo "$mount:$path"; done; done 2> /dev/null`;
+
+/** An earlier runtime replaced a read-only home, so that the app wrote to a tmpfs instead of its volume there. */
+export async function bypassedVolumeRisks(
+  { id, node, role, state, mounts }: FoundContainer,
+  engine: Engine,
+): Promise<Risk[]> {
+  const paths = mounts.filter(({ isWritable }) => isWritable).map(({ path }) => path);
+  if (role !== 'backend' || state !== 'running' || paths.length === 0) return [];
+  const { stdout = '' } =
+    (await execProgram(engine, id, 'busybox', ['sh', '-c', FIND_BYPASSED, 'sh', ...paths])) ?? {};
+  return [...stdout.matchAll(/^(\/[^:\n]+):(\/.+)$/gm)].map(([, mount = '', path = '']) => ({
+    kind: 'change',
+    text: `${node} loses the files in ${printablePath(path)}, which were meant for its volume at ${printablePath(mount)}`,
+    advice: [
+      `To keep them, first run: docker exec ${shortId(id)} /opt/rollcall/bin/busybox cp -a ${printablePath(`${path}/.`)} ${printablePath(mount)}`,
+    ],
+    needsConsent: true,
+  }));
 }

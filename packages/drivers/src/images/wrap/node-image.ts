@@ -22,8 +22,7 @@ import {
   type WrapLabel,
   wrapLabels,
 } from '@rollcall/deploy';
-import { RUNTIME_IMAGE } from '../../docker/docker-images.ts';
-import { type AppPort, createRecipe } from '../../docker/wrap-recipe.ts';
+import { type AppPort, createRecipe, RUNTIME_IMAGE } from '../../docker/wrap-recipe.ts';
 import { DEFERRED_IMAGE, defer, type ImageHost } from '../obtain.ts';
 import { requireImage } from '../require-image.ts';
 import { architectureWarning } from './architecture.ts';
