@@ -6,8 +6,8 @@ import { EXTENSION, engineHost, extensionOf } from './file/extension.ts';
 import { issueProblems } from './file/problems.ts';
 import { Project, type ProjectSession } from './file/project.ts';
 import { boolean, mappingAt } from './file/values.ts';
-import type { Selection } from './find-files.ts';
 import { placementProject } from './preview/env-file.ts';
+import type { Selection } from './source/find-files.ts';
 
 export interface ClusterLocation {
   readonly name: string;

@@ -1,12 +1,12 @@
 import { CliError, CommandExit, commandLine, EXIT, msg } from '@rollcall/deploy';
+import { commandName } from './commands/command.ts';
 import { findCommand } from './commands/index.ts';
-import { commandName } from './commands/parser/command.ts';
-import { parseCommandLine } from './commands/parser/parse.ts';
-import { runCommand } from './commands/parser/run.ts';
-import { Suggestions } from './commands/parser/suggestions.ts';
 import type { Host } from './host.ts';
 import { clearLine } from './output/terminal-progress.ts';
 import { createPaint } from './output/text.ts';
+import { parseCommandLine } from './parser/parse.ts';
+import { runCommand } from './parser/run.ts';
+import { Suggestions } from './parser/suggestions.ts';
 
 /**
  * Runs `rollcall` with the given command-line arguments.

@@ -3,7 +3,7 @@ import { foundContainer, recordedProgress } from '@rollcall/deploy/testing';
 import { connect } from '@rollcall/drivers';
 import { Stage } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { logsVolume, readKeptLogs } from '../../deploy/src/cluster/kept-logs.ts';
+import { logsVolume, readKeptLogs } from '../../deploy/src/state/kept-logs.ts';
 import { ClusterUnderTest, imageWith } from './cluster-under-test.ts';
 
 const SERVER = `console.log('version', process.env.VERSION, '€');

@@ -1,80 +1,9 @@
+export type { Announcement } from './app/announcement.ts';
+export { type AppSummary, readAppSummaries } from './app/app-summary.ts';
+export { checkedPlan } from './app/checked-plan.ts';
 export { execute } from './app/execute.ts';
-export {
-  type Backup,
-  backupsAmong,
-  backupsOff,
-  deployedBackups,
-  followingBackups,
-  requireBackedUp,
-  runningBackups,
-  runningWorkload,
-} from './backups/deployed.ts';
-export { takeBackup } from './backups/operations.ts';
-export { BackupFailure, listSnapshots, openRepository } from './backups/program.ts';
-export {
-  BACKUP_SECRET,
-  backupSpec,
-  databaseSource,
-  dataVolumes,
-  repositorySpec,
-  SERVER_HOST,
-} from './backups/spec.ts';
-export { appLinesSoFar, newAppLines, nodesWithApp } from './cluster/app-lines.ts';
-export { type BalancerState, readBalancerState } from './cluster/balancer-state.ts';
-export { clientAddressWarnings } from './cluster/client-addresses.ts';
-export { allContainers, type Cluster, readCluster } from './cluster/cluster.ts';
-export { rejectComposeCluster } from './cluster/compose-guard.ts';
-export { exitsText, readAllExits } from './cluster/exits.ts';
-export { buildHistory, type HistoryEvent } from './cluster/history.ts';
-export { byTime, keepLogs, timedLine } from './cluster/kept-logs.ts';
-export { earlierLogs, type LogQuery, type NamedLine, parseSince, tailOf } from './cluster/log-query.ts';
-export {
-  absentClusterAdvice,
-  findNode,
-  findTemplate,
-  nodeNamed,
-  otherClusters,
-  requireBalancer,
-  requireCluster,
-} from './cluster/lookup.ts';
-export {
-  type BalancerView,
-  balancerView,
-  balancerViews,
-  readBalancers,
-  readStatus,
-  readStatuses,
-  type Statuses,
-  workerState,
-} from './cluster/node-status.ts';
-export { outOfMemoryNotes } from './cluster/out-of-memory.ts';
-export { type AppSummary, readAppSummaries } from './cluster/overview/app-summary.ts';
-export type { HostLine } from './cluster/overview/hosts.ts';
-export type { MachineLine, NodeLine, Overview } from './cluster/overview/overview.ts';
-export { describeProblem, startCommand } from './cluster/overview/problem.ts';
-export { readOverview } from './cluster/overview/read-overview.ts';
-export { type ServiceLine, serviceLines, tcpPortsOf } from './cluster/overview/services.ts';
-export { markPending, NO_RELEASE, pendingRelease } from './cluster/pending.ts';
-export {
-  jobProblems,
-  readJob,
-  readJobs,
-  runJobNow,
-  type ScheduledJob,
-  setJobPaused,
-} from './cluster/scheduled-jobs.ts';
-export {
-  collectSecrets,
-  type GivenSecrets,
-  type SecretTexts,
-  secretAccess,
-  secretPath,
-  versionSecrets,
-} from './cluster/secrets.ts';
-export { findRunningTarget, findRunTemplate, findTargets, targetNames } from './cluster/targets.ts';
-export { readerWithUnmanagedNodes, requireAnyNodes, withUnmanagedNodes } from './cluster/unmanaged.ts';
-export { createContext, type DeployContext, type RolloutOptions, type Session } from './context.ts';
-export type { Driver, DriverContext, Hosts, MultiHostRules } from './driver.ts';
+export { executeMonitored } from './app/monitored.ts';
+export { readOverview } from './app/read-overview.ts';
 export type {
   ContainerCreation,
   ContainerHealth,
@@ -127,17 +56,65 @@ export {
 } from './execute/change.ts';
 export { createOneOff, refreshed } from './execute/containers.ts';
 export type { DrainResult } from './execute/drain.ts';
-export { runSteps } from './execute/execute.ts';
+export { sharedAddresses } from './execute/gateway/read.ts';
+export type { GatewayRuntime } from './execute/gateway/runtime.ts';
 export { holderModel } from './execute/holders.ts';
 export { appSidecars } from './execute/networks.ts';
+export { runSteps } from './execute/run-steps.ts';
 export type { StepContext } from './execute/step-context.ts';
-export { sharedAddresses } from './gateway/read.ts';
-export type { GatewayRuntime } from './gateway/runtime.ts';
-export { gatewayFor, shareablePorts } from './gateway/site.ts';
-export { all, type Clock, poll, systemClock, type Waiting, within } from './model/async.ts';
+export { announced, call, type Operation, type Step } from './execute/steps.ts';
+export {
+  type Backup,
+  backupsAmong,
+  backupsOff,
+  deployedBackups,
+  followingBackups,
+  requireBackedUp,
+  runningBackups,
+  runningWorkload,
+} from './features/backups/deployed.ts';
+export { takeBackup } from './features/backups/operations.ts';
+export { BackupFailure, listSnapshots, openRepository } from './features/backups/program.ts';
+export {
+  BACKUP_SECRET,
+  backupSpec,
+  databaseSource,
+  dataVolumes,
+  repositorySpec,
+  SERVER_HOST,
+} from './features/backups/spec.ts';
+export { askMonitor, deployedConfig, reportBackups } from './features/monitor/client.ts';
+export { withAlerts } from './features/monitor/overview.ts';
+export { MONITOR_SECRET, monitorSpec } from './features/monitor/spec.ts';
+export {
+  PREVIEW_NAME_SYNTAX,
+  type PreviewId,
+  parsePreviewName,
+  previewId,
+} from './features/previews/name.ts';
+export {
+  clusterKind,
+  expiredPreviews,
+  forgetPreview,
+  PREVIEW_LABEL,
+  type PreviewRecord,
+  readPreviews,
+  recordPreview,
+  requireKind,
+} from './features/previews/records.ts';
+export { type BackedUp, findPresence } from './features/recovery/presence.ts';
+export { type DataRequest, decideData, withData } from './features/recovery/recovery.ts';
+export { requireData } from './features/recovery/require-data.ts';
+export { withEqualImage } from './features/releases/equal-images.ts';
+export { NextRelease } from './features/releases/record.ts';
+export { defaultRelease } from './features/releases/restore.ts';
+export { asRelease, type Deployed, fallBack, rollbackTo } from './features/releases/transaction.ts';
+export { chooseKept, chooseTargets } from './features/restore/choose.ts';
+export { desiredRestore, resumedRestore } from './features/restore/desired.ts';
+export { restoreRisks, restoringApp } from './features/restore/plan.ts';
+export { rejectDuringRestore, unfinishedRestore } from './features/restore/record.ts';
 export { type Build, buildText, isCurrent, isNewer } from './model/build.ts';
 export { type BackupEntry, builtInName, isDump } from './model/built-in.ts';
-export { closest, didYouMean } from './model/closest.ts';
 export { composedContainers, parseComposeOrigin } from './model/compose-origin.ts';
 export {
   type App,
@@ -216,18 +193,6 @@ export {
   TEMPORARY_LABEL,
 } from './model/labels.ts';
 export {
-  abbreviate,
-  commandLine,
-  counted,
-  INLINE_ITEMS_MAX,
-  joinText,
-  Message,
-  msg,
-  renderText,
-  suggest,
-  type Text,
-} from './model/message.ts';
-export {
   CERTIFICATE_STORE,
   GATEWAY_DIRECTORY,
   HOLDER_SOCKETS,
@@ -284,7 +249,6 @@ export {
   oneOffLabels,
   TERMINAL_LABEL,
 } from './model/one-off.ts';
-export { ORDERS, type Order } from './model/order.ts';
 export {
   BACKUP_IMAGE,
   BACKUP_PROGRAM,
@@ -307,8 +271,8 @@ export {
   socketsVolume,
   supportsPortHolders,
 } from './model/port-holders.ts';
-export type { Progress } from './model/progress.ts';
 export { isReleaseName, releaseName, shortImage } from './model/release-name.ts';
+export { type Risk, riskyChanges } from './model/risk.ts';
 export type { Entry, RunOptions, SecretFile } from './model/run-options.ts';
 export { type RunSettings, type Ulimit, withoutRunSettings } from './model/run-settings.ts';
 export { safeOrder } from './model/safe-order.ts';
@@ -329,19 +293,78 @@ export {
   serviceFlag,
   serviceVariable,
 } from './model/service-variables.ts';
-export type { Announcement } from './monitor/announcement.ts';
-export { askMonitor, deployedConfig, reportBackups } from './monitor/client.ts';
-export { executeMonitored } from './monitor/monitored.ts';
-export { withAlerts } from './monitor/overview.ts';
-export { MONITOR_SECRET, monitorSpec } from './monitor/spec.ts';
 export type { Batch } from './plan/batches.ts';
-export { checkedPlan } from './plan/checked-plan.ts';
 export type { DesiredApp, ReleaseRecord, Teardown } from './plan/desired.ts';
+export type { Driver, DriverContext, Hosts, MultiHostRules } from './plan/driver.ts';
 export type { CheckedPlan } from './plan/planning.ts';
 export { replacement } from './plan/replacement.ts';
+export { plannedMounts } from './plan/risks/data.ts';
+export { downRisks } from './plan/risks/down.ts';
+export { portRisks } from './plan/risks/ports.ts';
+export { abandonedMounts, dataRisks, nodeRisks, removalText, successorRisks } from './plan/risks/services.ts';
+export { isDatabase, readStorage, storageWarnings } from './plan/risks/stateful.ts';
 export type { Scheduler } from './plan/scheduler.ts';
-export { announced, call, type Operation, type Step } from './plan/steps.ts';
 export { rejectHandovers, routeHolders } from './plan/succession.ts';
+export { appLinesSoFar, newAppLines, nodesWithApp } from './state/app-lines.ts';
+export { type BalancerState, readBalancerState } from './state/balancer-state.ts';
+export { clientAddressWarnings } from './state/client-addresses.ts';
+export { allContainers, type Cluster, readCluster } from './state/cluster.ts';
+export { rejectComposeCluster } from './state/compose-guard.ts';
+export { createContext, type DeployContext, type RolloutOptions, type Session } from './state/context.ts';
+export { exitsText, readAllExits } from './state/exits.ts';
+export { gatewayFor, shareablePorts } from './state/gateway/site.ts';
+export { buildHistory, type HistoryEvent } from './state/history.ts';
+export { byTime, keepLogs, timedLine } from './state/kept-logs.ts';
+export { earlierLogs, type LogQuery, type NamedLine, parseSince, tailOf } from './state/log-query.ts';
+export {
+  absentClusterAdvice,
+  findNode,
+  findTemplate,
+  nodeNamed,
+  otherClusters,
+  requireBalancer,
+  requireCluster,
+} from './state/lookup.ts';
+export {
+  type BalancerView,
+  balancerView,
+  balancerViews,
+  readBalancers,
+  readStatus,
+  readStatuses,
+  type Statuses,
+  workerState,
+} from './state/node-status.ts';
+export { outOfMemoryNotes } from './state/out-of-memory.ts';
+export type { HostLine } from './state/overview/hosts.ts';
+export type { MachineLine, NodeLine, Overview } from './state/overview/overview.ts';
+export { describeProblem, startCommand } from './state/overview/problem.ts';
+export { type ServiceLine, serviceLines, tcpPortsOf } from './state/overview/services.ts';
+export { markPending, NO_RELEASE, pendingRelease } from './state/pending.ts';
+export type { AppRecord, Repository } from './state/releases/app-record.ts';
+export type { BuildRecord } from './state/releases/build-record.ts';
+export { History, KEPT_RELEASES } from './state/releases/history.ts';
+export { type Provenance, type Release, type ReleasedFile, runsRelease } from './state/releases/release.ts';
+export { runningImageId } from './state/releases/running-image.ts';
+export {
+  jobProblems,
+  readJob,
+  readJobs,
+  runJobNow,
+  type ScheduledJob,
+  setJobPaused,
+} from './state/scheduled-jobs.ts';
+export {
+  collectSecrets,
+  type GivenSecrets,
+  type SecretTexts,
+  secretAccess,
+  secretPath,
+  versionSecrets,
+} from './state/secrets.ts';
+export { findRunningTarget, findRunTemplate, findTargets, targetNames } from './state/targets.ts';
+export { readerWithUnmanagedNodes, requireAnyNodes, withUnmanagedNodes } from './state/unmanaged.ts';
+export { type KeptVolume, keptVolumesText, unusedVolumes } from './state/volumes/unused.ts';
 export {
   containersOf,
   isSameService,
@@ -351,43 +374,25 @@ export {
   serviceKeys,
   UNRESOLVED,
   type Workload,
-} from './plan/workload.ts';
-export { PREVIEW_NAME_SYNTAX, type PreviewId, parsePreviewName, previewId } from './previews/name.ts';
+} from './state/workload.ts';
+export { all, type Clock, poll, systemClock, type Waiting, within } from './support/async.ts';
+export { closest, didYouMean } from './support/closest.ts';
 export {
-  clusterKind,
-  expiredPreviews,
-  forgetPreview,
-  PREVIEW_LABEL,
-  type PreviewRecord,
-  readPreviews,
-  recordPreview,
-  requireKind,
-} from './previews/records.ts';
-export { CheckPace } from './readiness/check-pace.ts';
-export { logExcerpt } from './readiness/log-excerpt.ts';
-export { notReady } from './readiness/not-ready.ts';
-export { servingNodes } from './readiness/serving.ts';
-export { untilReady } from './readiness/wait.ts';
-export { type BackedUp, findPresence } from './recovery/presence.ts';
-export { type DataRequest, decideData, withData } from './recovery/recovery.ts';
-export { requireData } from './recovery/require-data.ts';
-export type { AppRecord, Repository } from './releases/app-record.ts';
-export type { BuildRecord } from './releases/build-record.ts';
-export { withEqualImage } from './releases/equal-images.ts';
-export { History, KEPT_RELEASES } from './releases/history.ts';
-export { NextRelease } from './releases/record.ts';
-export { type Provenance, type Release, type ReleasedFile, runsRelease } from './releases/release.ts';
-export { defaultRelease } from './releases/restore.ts';
-export { runningImageId } from './releases/running-image.ts';
-export { asRelease, type Deployed, fallBack, rollbackTo } from './releases/transaction.ts';
-export { chooseKept, chooseTargets } from './restore/choose.ts';
-export { desiredRestore, resumedRestore } from './restore/desired.ts';
-export { restoreRisks, restoringApp } from './restore/plan.ts';
-export { rejectDuringRestore, unfinishedRestore } from './restore/record.ts';
-export { plannedMounts } from './risks/data.ts';
-export { downRisks } from './risks/down.ts';
-export { portRisks } from './risks/ports.ts';
-export { type Risk, riskyChanges } from './risks/risk.ts';
-export { abandonedMounts, dataRisks, nodeRisks, removalText, successorRisks } from './risks/services.ts';
-export { isDatabase, readStorage, storageWarnings } from './volumes/stateful.ts';
-export { type KeptVolume, keptVolumesText, unusedVolumes } from './volumes/unused.ts';
+  abbreviate,
+  commandLine,
+  counted,
+  INLINE_ITEMS_MAX,
+  joinText,
+  Message,
+  msg,
+  renderText,
+  suggest,
+  type Text,
+} from './support/message.ts';
+export { ORDERS, type Order } from './support/order.ts';
+export type { Progress } from './support/progress.ts';
+export { CheckPace } from './verify/readiness/check-pace.ts';
+export { logExcerpt } from './verify/readiness/log-excerpt.ts';
+export { notReady } from './verify/readiness/not-ready.ts';
+export { servingNodes } from './verify/readiness/serving.ts';
+export { untilReady } from './verify/readiness/wait.ts';

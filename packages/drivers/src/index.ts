@@ -13,7 +13,6 @@ export { connect, connectTo } from './docker/connect.ts';
 export { certificatesVolume } from './docker/create-options.ts';
 export { DockerDriver } from './docker/driver.ts';
 export { hasRuntime } from './docker/image-runtime.ts';
-export type { AppPort } from './docker/wrap-recipe.ts';
 export { readArchivedImages, writeArchive } from './images/archive.ts';
 export { foreignArchitecture, loadArchive } from './images/load.ts';
 export { notUpgraded } from './images/not-upgraded.ts';
@@ -39,6 +38,7 @@ export {
   RUNTIME_IMAGE,
   wrap,
 } from './images/wrap/node-image.ts';
+export type { AppPort } from './images/wrap/wrap-recipe.ts';
 export { thisProcess } from './lock/holder.ts';
 export { ClusterLock, WHOLE_SERVER } from './lock/lock.ts';
 export { type DriverKeys, driverKeys, multiHostRules, openDriver } from './open-driver.ts';

@@ -3,10 +3,10 @@
 import { Checkout, Project } from '@rollcall/app-file';
 import { CliError } from '@rollcall/deploy';
 import { report } from '../../../packages/cli/src/cli.ts';
-import { type ParsedCommand, parseCommandLine } from '../../../packages/cli/src/commands/parser/parse.ts';
-import { runCommand } from '../../../packages/cli/src/commands/parser/run.ts';
-import { Suggestions } from '../../../packages/cli/src/commands/parser/suggestions.ts';
 import type { Host } from '../../../packages/cli/src/host.ts';
+import { type ParsedCommand, parseCommandLine } from '../../../packages/cli/src/parser/parse.ts';
+import { runCommand } from '../../../packages/cli/src/parser/run.ts';
+import { Suggestions } from '../../../packages/cli/src/parser/suggestions.ts';
 
 /** yargs takes longer than a simulated deploy. */
 const parsedLines = new Map<string, [ParsedCommand, Suggestions]>();

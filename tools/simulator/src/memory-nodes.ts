@@ -3,7 +3,7 @@
 import { type BalancerView, CLUSTER_LABEL, type ExecResult } from '@rollcall/deploy';
 import { STATUS_FILE } from '@rollcall/handler';
 import type { NodeResponses, ResponseCount } from '@rollcall/haproxy-handler';
-import type { ReadStatus } from '../../../packages/deploy/src/cluster/node-status.ts';
+import type { ReadStatus } from '../../../packages/deploy/src/state/node-status.ts';
 import { appliedFile, applyTable } from './memory-gateway.ts';
 import type { MemoryContainer, MemoryHost } from './memory-host.ts';
 

@@ -12,7 +12,7 @@ import {
 import { connectTo } from '@rollcall/drivers';
 import { hostImage, NestedEngine, Stage, until } from '@rollcall/testkit';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { createRecipe } from '../../../packages/drivers/src/docker/wrap-recipe.ts';
+import { createRecipe } from '../../../packages/drivers/src/images/wrap/wrap-recipe.ts';
 import { memoryEngine } from '../src/memory-engine.ts';
 import { MemoryHost } from '../src/memory-host.ts';
 import { MemoryNodes } from '../src/memory-nodes.ts';

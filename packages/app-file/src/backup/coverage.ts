@@ -2,10 +2,10 @@
 
 import { dataVolumes, hasSchedule, isBelow, isDump, plannedMounts } from '@rollcall/deploy';
 import type { App, AppService } from '../file/app.ts';
+import { at } from '../file/backup-problems.ts';
 import { EXTENSION } from '../file/extension.ts';
 import type { Problem } from '../file/problems.ts';
 import type { PreparedImage } from '../images/images.ts';
-import { at } from './problems.ts';
 
 /**
  * Finds the entries that would not save their service's data, and the data that no entry covers.

@@ -13,8 +13,8 @@ import {
 } from '@rollcall/deploy';
 import { type ImageHost, obtainImage } from '@rollcall/drivers';
 import type { App } from '../file/app.ts';
+import { CERTIFICATES } from '../file/backup-keys.ts';
 import type { Project } from '../file/project.ts';
-import { CERTIFICATES } from './keys.ts';
 import { certificateVolumes, repositoryAccess } from './services.ts';
 
 /** @param app with its mounts placed */

@@ -19,10 +19,10 @@ import {
   scheduleVariables,
 } from '@rollcall/deploy';
 import { certificatesVolume } from '@rollcall/drivers';
-import { type Content, contentOrFile, type Files, PEM_CERTIFICATE } from '../content-or-file.ts';
 import type { App, BuiltIn } from '../file/app.ts';
+import { type BackupKeys, CERTIFICATES } from '../file/backup-keys.ts';
 import { withoutEmpty } from '../file/values.ts';
-import { type BackupKeys, CERTIFICATES } from './keys.ts';
+import { type Content, contentOrFile, type Files, PEM_CERTIFICATE } from '../specs/content-or-file.ts';
 
 const DEFAULT_SCHEDULE = '0 3 * * *';
 const DEFAULT_KEEP = { daily: 7, weekly: 4, monthly: 6 };

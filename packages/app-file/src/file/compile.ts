@@ -3,8 +3,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { CLUSTER_NAME_SYNTAX, isClusterName, withTag } from '@rollcall/deploy';
 import { multiHostRules } from '@rollcall/drivers';
-import { backupProblems } from '../backup/problems.ts';
 import type { App, AppService, ImageSource } from './app.ts';
+import { backupProblems } from './backup-problems.ts';
 import { compileService, hasStaticAddress } from './compile-service.ts';
 import {
   type ClusterExtension,

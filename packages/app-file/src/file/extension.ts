@@ -12,10 +12,10 @@ import {
 } from '@rollcall/deploy';
 import type { SwarmSettings } from '@rollcall/drivers';
 import * as v from 'valibot';
-import { backupKeys } from '../backup/keys.ts';
-import { mountDecisions, serverDirectory } from '../mounts/decisions.ts';
-import { notifyKeys } from '../notify/keys.ts';
-import { previewKeys } from '../preview/keys.ts';
+import { backupKeys } from './backup-keys.ts';
+import { mountDecisions, serverDirectory } from './mount-keys.ts';
+import { notifyKeys } from './notify-keys.ts';
+import { previewKeys } from './preview-keys.ts';
 import type { Problem } from './problems.ts';
 import { scheduleKeys } from './schedule.ts';
 import {

@@ -3,7 +3,7 @@
  * replaces a whole mapping, which would drop a service's guards, and later versions append lists, which would run two
  * `before-deploy` commands as one.
  */
-import { type ComposeFile, readComposeFile } from '../find-files.ts';
+import { type ComposeFile, readComposeFile } from '../source/find-files.ts';
 import { EXTENSION, extensionOf } from './extension.ts';
 import { serviceLayers } from './layers.ts';
 import { isMapping, type Mapping, mappingAt } from './values.ts';

@@ -2,7 +2,7 @@
 import { relative } from 'node:path';
 import { CliError, counted, msg, type Text } from '@rollcall/deploy';
 import * as v from 'valibot';
-import type { ComposeFile } from '../find-files.ts';
+import type { ComposeFile } from '../source/find-files.ts';
 import { mappingAt } from './values.ts';
 import { parseWritten } from './yaml.ts';
 

@@ -10,7 +10,7 @@ import {
   findComposeFiles,
   isAppFile,
   type Selection,
-} from '../find-files.ts';
+} from '../source/find-files.ts';
 import { EXTENSION, extensionOf } from './extension.ts';
 import { mergedExtensions, withExtensions } from './merge.ts';
 import { invalidFile, type Problem, problemLines } from './problems.ts';

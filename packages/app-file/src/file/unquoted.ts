@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import type { ComposeFile } from '../find-files.ts';
+import type { ComposeFile } from '../source/find-files.ts';
 
 /** `*nightly` is a valid alias. */
 const UNQUOTED = /^[^#]*\bschedule:\s+(\*(?=[/\s])|@)/;

@@ -1,14 +1,14 @@
 /** Keeps the ports that were meant for a laptop off the internet. Docker publishes them past firewalls such as UFW. */
 import * as v from 'valibot';
 import { EXTENSION } from '../file/extension.ts';
+import { isPublic, onLoopback, type PortMapping, portEntry, readPort } from '../file/port-mapping.ts';
 import { mappingAt } from '../file/values.ts';
+import type { Variables } from '../file/variables.ts';
 import type { Draft } from './draft.ts';
 import { DATA_PORT, isDebugPort, MAIL_PORT, MEDIA_PORT, TLS_PORT } from './known.ts';
-import { isPublic, onLoopback, type PortMapping, portEntry, readPort } from './port-mapping.ts';
 import { isApp, isProxy } from './service-kind.ts';
 import { isTcp, mainMapping } from './service-port.ts';
 import type { Service } from './services.ts';
-import type { Variables } from './variables.ts';
 
 /**
  * Whether a port of a plain container is meant for clients.

@@ -2,6 +2,7 @@
 import { CliError, DUAL_STACK } from '@rollcall/deploy';
 import { EXTENSION, runsAsNodes } from '../file/extension.ts';
 import { type Mapping, mappingAt } from '../file/values.ts';
+import type { Variables } from '../file/variables.ts';
 import type { Choices, NodeChoice } from './choose-nodes.ts';
 import { closePorts, closeTcpRoutes, staysPublic } from './close-ports.ts';
 import type { Draft } from './draft.ts';
@@ -9,7 +10,6 @@ import { hasHttpRoute } from './main-service.ts';
 import { isDiscovered } from './service-kind.ts';
 import { isTcp, mainMapping } from './service-port.ts';
 import type { Service } from './services.ts';
-import type { Variables } from './variables.ts';
 import { scalarText } from './yaml-text.ts';
 
 export interface Additions extends Choices {

@@ -1,16 +1,16 @@
 import { basename, dirname, relative } from 'node:path';
 import { CliError, DEFAULT_SERVICE, isClusterName, serverName, type Text } from '@rollcall/deploy';
 import { EXTENSION } from '../file/extension.ts';
-import { isAppFile, type Selection } from '../find-files.ts';
+import type { PortMapping } from '../file/port-mapping.ts';
+import { readVariables } from '../file/variables.ts';
+import { isAppFile, type Selection } from '../source/find-files.ts';
 import { chooseNodes, type MainService, type NodeChoice } from './choose-nodes.ts';
 import { staysPublic } from './close-ports.ts';
 import { complete } from './complete.ts';
 import { Draft } from './draft.ts';
 import { backupHint, explanations, leakWarnings, nodeWarnings } from './explain.ts';
-import type { PortMapping } from './port-mapping.ts';
 import { type Service, ServiceReader } from './services.ts';
 import { findSources, writeSource } from './sources.ts';
-import { readVariables } from './variables.ts';
 
 export interface InitOptions extends MainService, Selection {
   readonly host: string | undefined;

@@ -1,12 +1,12 @@
 import { CliError, type Text } from '@rollcall/deploy';
+import { allProblems, readDocument } from '../app/read-app.ts';
+import { parseComposeContent } from '../file/compose-services.ts';
 import { runsAsNodes } from '../file/extension.ts';
+import { isPublic, readPort } from '../file/port-mapping.ts';
 import type { Problem } from '../file/problems.ts';
 import { Project, type ProjectSession } from '../file/project.ts';
-import type { Selection } from '../find-files.ts';
-import { allProblems, readDocument } from '../read-app.ts';
-import { parseComposeContent } from './compose-services.ts';
+import type { Selection } from '../source/find-files.ts';
 import type { InitResult } from './init.ts';
-import { isPublic, readPort } from './port-mapping.ts';
 
 /**
  * Returns a line for each reason why `rollcall deploy` would reject the app file. It needs Compose, but no engine.

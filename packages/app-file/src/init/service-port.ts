@@ -1,8 +1,8 @@
 /** Finds the port on which a service listens. */
 import { DEFAULT_SERVICE } from '@rollcall/deploy';
-import { OWN_PORTS } from '../service-spec.ts';
+import { isPublic, type PortMapping } from '../file/port-mapping.ts';
+import { OWN_PORTS } from '../specs/service-spec.ts';
 import { BASE_PORTS, DATA_PORT, isDebugPort, NOT_HTTP_PORT, SERVER, TLS_PORT, WEB_PORT } from './known.ts';
-import { isPublic, type PortMapping } from './port-mapping.ts';
 import { isDependency, isProxy } from './service-kind.ts';
 import type { Service } from './services.ts';
 

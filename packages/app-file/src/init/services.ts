@@ -3,16 +3,16 @@
  * knows where each key is written, and works before the variables are set.
  */
 import { dirname, resolve } from 'node:path';
+import { type BuildFacts, readBuild } from '../dockerfile/build-context.ts';
+import { type ComposeService, parseService } from '../file/compose-services.ts';
 import { EXTENSION, extensionOf, runsAsNodes } from '../file/extension.ts';
 import { type Layer, serviceLayers, type WrittenFile } from '../file/layers.ts';
+import { type PortMapping, readPort } from '../file/port-mapping.ts';
 import { isMapping, type Mapping, mappingAt } from '../file/values.ts';
-import { type BuildFacts, readBuild } from './build-context.ts';
-import { type ComposeService, parseService } from './compose-services.ts';
+import { interpolate, type Variables } from '../file/variables.ts';
 import { readConfiguration } from './configuration.ts';
 import { PROXY } from './known.ts';
-import { type PortMapping, readPort } from './port-mapping.ts';
 import { parseSource, readSource, type Source } from './sources.ts';
-import { interpolate, type Variables } from './variables.ts';
 import { tagAt } from './yaml-text.ts';
 
 export interface Service extends ComposeService {

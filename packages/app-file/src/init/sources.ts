@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { CliError, DEFAULT_SERVICE } from '@rollcall/deploy';
-import { findComposeFiles, type Selection } from '../find-files.ts';
+import { findComposeFiles, type Selection } from '../source/find-files.ts';
 import { readData } from './yaml-text.ts';
 
 export interface Source {

@@ -1,6 +1,6 @@
 /** How `init` tells configuration, data and development sources apart. */
 import { posix } from 'node:path';
-import type { Kind } from './decisions.ts';
+import type { Kind } from '../file/mount-keys.ts';
 
 /** What a mounted path looks like on this machine. */
 export interface SourceFacts {

@@ -3,13 +3,20 @@ import { readdir, readFile, stat } from 'node:fs/promises';
 import { join, posix } from 'node:path';
 import { serverName } from '@rollcall/deploy';
 import * as v from 'valibot';
-import { git } from '../checkout.ts';
+import { readBuild } from '../dockerfile/build-context.ts';
+import { parseComposeContent } from '../file/compose-services.ts';
 import { clusterExtension, EXTENSION, extensionOf } from '../file/extension.ts';
+import {
+  type Decision,
+  type Decisions,
+  decisionFor,
+  isData,
+  serverHome,
+  sourceKey,
+} from '../file/mount-keys.ts';
 import { mappingAt } from '../file/values.ts';
-import { readBuild } from '../init/build-context.ts';
-import { parseComposeContent } from '../init/compose-services.ts';
+import { git } from '../source/checkout.ts';
 import { CONFIG_TARGET, classify, type SourceFacts } from './classify.ts';
-import { type Decision, type Decisions, decisionFor, isData, serverHome, sourceKey } from './decisions.ts';
 import { isInImage } from './in-image.ts';
 import { type LocalMount, localMounts, localPath, type MountProject, pathWithin } from './sources.ts';
 import { listTree } from './tree.ts';

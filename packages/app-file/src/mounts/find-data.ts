@@ -12,7 +12,7 @@ import {
   serviceContainers,
 } from '@rollcall/deploy';
 import { EXTENSION } from '../file/extension.ts';
-import { serverHome } from './decisions.ts';
+import { serverHome } from '../file/mount-keys.ts';
 import type { DataMount, PlacedMounts } from './place.ts';
 
 const USUAL_PARENTS = ['/srv', '/opt', '/opt/stacks', '/var/www', '/root'];

@@ -1,6 +1,6 @@
 import { join, posix, resolve } from 'node:path';
-import { Dockerignore } from '../images/inputs/dockerignore.ts';
-import type { BuildFacts } from '../init/build-context.ts';
+import type { BuildFacts } from '../dockerfile/build-context.ts';
+import { Dockerignore } from '../dockerfile/dockerignore.ts';
 import { type Bind, pathWithin } from './sources.ts';
 
 /** A Dockerfile for development copies only these, and leaves the code to a mount. */

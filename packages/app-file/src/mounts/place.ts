@@ -4,8 +4,8 @@ import { posix } from 'node:path';
 import { type CopyEntry, isBelow, volumeSource } from '@rollcall/deploy';
 import type { App, AppService } from '../file/app.ts';
 import { EXTENSION } from '../file/extension.ts';
+import { type Decision, type Decisions, decisionFor, isData } from '../file/mount-keys.ts';
 import type { Problem } from '../file/problems.ts';
-import { type Decision, type Decisions, decisionFor, isData } from './decisions.ts';
 import {
   bindsIn,
   type LocalMount,

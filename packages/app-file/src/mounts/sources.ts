@@ -4,11 +4,11 @@ import { isAbsolute, join, posix, relative, resolve, sep } from 'node:path';
 import { mountPath, msg, suggest, type Text, volumeSource } from '@rollcall/deploy';
 import * as v from 'valibot';
 import { clusterExtension, EXTENSION, extensionOf } from '../file/extension.ts';
+import { decisionFor, sourceKey } from '../file/mount-keys.ts';
 import type { Problem } from '../file/problems.ts';
 import type { Project } from '../file/project.ts';
 import { resolveReferences } from '../file/references.ts';
 import { mappingAt } from '../file/values.ts';
-import { decisionFor, sourceKey } from './decisions.ts';
 
 export type MountProject = Pick<Project, 'directory' | 'files' | 'read'>;
 

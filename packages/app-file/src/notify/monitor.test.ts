@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import type { Files } from '../content-or-file.ts';
 import { compileApp } from '../file/compile.ts';
+import type { Files } from '../specs/content-or-file.ts';
 import { monitorServices } from './monitor.ts';
 
 async function compile(notify: unknown, services = {}, networks = {}) {

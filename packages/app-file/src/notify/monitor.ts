@@ -10,8 +10,8 @@ import {
   type Spec,
 } from '@rollcall/deploy';
 import { formatOf, type MonitorConfig } from '@rollcall/monitor';
-import { contentOrFile, type Files, PEM_CERTIFICATE } from '../content-or-file.ts';
 import type { App, BuiltIn } from '../file/app.ts';
+import { contentOrFile, type Files, PEM_CERTIFICATE } from '../specs/content-or-file.ts';
 
 function hasMonitor({ cluster: { notify, backup } }: App): boolean {
   return Boolean(notify?.url || notify?.heartbeat || backup?.repository);

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Project } from '../file/project.ts';
-import { readComposeFile } from '../find-files.ts';
+import { readComposeFile } from '../source/find-files.ts';
 import { hiddenVariables } from './variables.ts';
 
 export const PREVIEW_ENV_FILE = '.env.preview';

@@ -2,10 +2,10 @@
 import { isIP } from 'node:net';
 import { DEFAULT_SERVICE, type PreviewId, serverName } from '@rollcall/deploy';
 import { INTERNAL_ROUTE, parseRoute, type Route, tcpPortOf } from '@rollcall/membership';
-import { firstPorts } from '../balancers.ts';
 import type { App } from '../file/app.ts';
 import { EXTENSION } from '../file/extension.ts';
 import type { Problem } from '../file/problems.ts';
+import { firstPorts } from '../specs/balancers.ts';
 
 /** Maps each HTTP route to the preview's. The main host comes first. */
 export function previewRoutes(app: App, id: PreviewId): { routes: Map<Route, Route>; problems: Problem[] } {

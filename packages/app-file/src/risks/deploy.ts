@@ -18,12 +18,12 @@ import {
   serviceChanges,
   serviceContainers,
 } from '@rollcall/deploy';
+import type { LoadedApp } from '../app/read-app.ts';
 import type { Project } from '../file/project.ts';
 import { mappingAt } from '../file/values.ts';
 import { parseWritten } from '../file/yaml.ts';
 import type { PreparedImage } from '../images/images.ts';
 import { notifyRisks } from '../notify/monitor.ts';
-import type { LoadedApp } from '../read-app.ts';
 import { commitRisks, fileRisks, readOwnership, takeoverRisk } from './source.ts';
 
 export async function deployRisks(

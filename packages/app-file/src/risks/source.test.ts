@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Release, Repository } from '@rollcall/deploy';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { Checkout } from '../checkout.ts';
-import { readProvenance } from '../provenance.ts';
+import { readProvenance } from '../app/provenance.ts';
+import { Checkout } from '../source/checkout.ts';
 import { commitRisks, fileRisks, readOwnership } from './source.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'checkouts-'));

@@ -8,7 +8,7 @@ import {
   type Risk,
   riskyChanges,
 } from '@rollcall/deploy';
-import type { Checkout } from '../checkout.ts';
+import type { Checkout } from '../source/checkout.ts';
 
 /** Git also fails in a checkout that belongs to another user, which is common in CI containers. */
 const NO_CHECKOUT = 'not a checkout that `git log` can read';

@@ -1,6 +1,5 @@
 /** Proves on the server that the newest snapshot can be restored. */
 
-import { distinctBytes } from '../restore.ts';
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type BackupConfig, STATE_DIRECTORY, TEST_INTERVALS } from '../config.ts';
@@ -11,7 +10,7 @@ import { redact } from '../redact.ts';
 import { findDamage, readBack } from '../repository/integrity.ts';
 import type { Target } from '../repository/save.ts';
 import type { StoredSnapshot } from '../repository/snapshots.ts';
-import { download } from '../restore.ts';
+import { distinctBytes, download } from '../restore.ts';
 import { dumpName } from '../sources/kinds.ts';
 import { shortage, watchingSpace } from '../space.ts';
 import { loadIntoScratch } from './scratch-server.ts';

@@ -3,15 +3,14 @@
  * clients can open a network socket, so they reach no live data.
  */
 
-import { counted } from '../sources/database.ts';
-import { quoted } from '../sources/mysql-script.ts';
-import { imageVariable } from '../sources/database.ts';
 import { createReadStream } from 'node:fs';
 import { chown, mkdir, readFile } from 'node:fs/promises';
 import type { Source } from '../config.ts';
 import { isInstalled, type ProgramOptions, run } from '../program.ts';
 import type { Address } from '../sources/database.ts';
+import { counted, imageVariable } from '../sources/database.ts';
 import { Mysql } from '../sources/mysql.ts';
+import { quoted } from '../sources/mysql-script.ts';
 import { Postgres } from '../sources/postgres.ts';
 
 const START_WAIT_MS = 5 * 60_000;

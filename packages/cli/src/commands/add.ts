@@ -19,10 +19,6 @@ import {
 import { requireNodeImage } from '@rollcall/drivers';
 import { findApp, nodeNameOf, requireOwnNetwork } from '../desired/app.ts';
 import { sidecarSpec } from '../desired/sidecar.ts';
-import { resultText } from '../output/result-text.ts';
-import { createPaint } from '../output/text.ts';
-import { change } from './change.ts';
-import { openCluster, requireSingleHost } from './open-cluster.ts';
 import {
   clusterOptions,
   dryRun,
@@ -34,9 +30,13 @@ import {
   readyTimeout,
   routes,
   serviceName,
-} from './options/common-options.ts';
-import { group, required, single } from './options/options.ts';
-import { defineCommand } from './parser/command.ts';
+} from '../options/common-options.ts';
+import { group, required, single } from '../options/options.ts';
+import { resultText } from '../output/result-text.ts';
+import { createPaint } from '../output/text.ts';
+import { change } from './change.ts';
+import { defineCommand } from './command.ts';
+import { openCluster, requireSingleHost } from './open-cluster.ts';
 
 const SIDECAR_IMAGE = 'rollcall/sidecar';
 

@@ -2,12 +2,12 @@ import { engineHost, locateCluster } from '@rollcall/app-file';
 import { readAppSummaries } from '@rollcall/deploy';
 import { openDriver } from '@rollcall/drivers';
 import * as v from 'valibot';
+import { clusterOptions, json } from '../options/common-options.ts';
+import { single } from '../options/options.ts';
 import { appsText } from '../output/apps-text.ts';
 import { createPaint } from '../output/text.ts';
+import { defineCommand } from './command.ts';
 import { connectToCluster } from './open-cluster.ts';
-import { clusterOptions, json } from './options/common-options.ts';
-import { single } from './options/options.ts';
-import { defineCommand } from './parser/command.ts';
 
 export const apps = defineCommand({
   usage: 'apps',

@@ -4,9 +4,9 @@ import { Writable } from 'node:stream';
 import { ReadStream, WriteStream } from 'node:tty';
 import { type AttachedProcess, CliError, CommandExit, type ExecOptions } from '@rollcall/deploy';
 import type { Host } from '../host.ts';
+import { containerOptions } from '../options/container-options.ts';
+import { flag, type Option, pairs, type ValuesOf } from '../options/options.ts';
 import { type Output, outputError } from '../output/stream.ts';
-import { containerOptions } from './options/container-options.ts';
-import { flag, type Option, pairs, type ValuesOf } from './options/options.ts';
 
 /** The third signal kills the command. The second does not, because npx repeats a Ctrl-C. */
 const SIGNALS_UNTIL_KILL = 3;

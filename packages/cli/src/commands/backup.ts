@@ -7,11 +7,11 @@ import {
   requireCluster,
   takeBackup,
 } from '@rollcall/deploy';
+import { clusterOptions, json, target } from '../options/common-options.ts';
+import { flag, list } from '../options/options.ts';
 import { snapshotLine, snapshotsText } from '../output/snapshots-text.ts';
+import { defineCommand } from './command.ts';
 import { openCluster } from './open-cluster.ts';
-import { clusterOptions, json, target } from './options/common-options.ts';
-import { flag, list } from './options/options.ts';
-import { defineCommand } from './parser/command.ts';
 
 export const backup = defineCommand({
   usage: 'backup [services..]',

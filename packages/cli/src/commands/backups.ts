@@ -8,11 +8,11 @@ import {
   runningBackups,
 } from '@rollcall/deploy';
 import { readRestoreTests } from '@rollcall/deploy/internal';
+import { clusterOptions, json, target } from '../options/common-options.ts';
+import { list } from '../options/options.ts';
 import { restoreTestsText, snapshotLine, snapshotsText } from '../output/snapshots-text.ts';
+import { type CommandHost, defineCommand } from './command.ts';
 import { openCluster } from './open-cluster.ts';
-import { clusterOptions, json, target } from './options/common-options.ts';
-import { list } from './options/options.ts';
-import { type CommandHost, defineCommand } from './parser/command.ts';
 
 export const backups = defineCommand({
   usage: 'backups [services..]',

@@ -18,8 +18,8 @@ import {
 import { post } from '@rollcall/monitor';
 import { planText, risksText } from '../output/plan-text.ts';
 import { createPaint } from '../output/text.ts';
+import type { CommandHost } from './command.ts';
 import { confirm } from './confirm.ts';
-import type { CommandHost } from './parser/command.ts';
 
 export interface ChangeOptions extends RolloutOptions {
   readonly 'dry-run': boolean;

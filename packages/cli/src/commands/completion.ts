@@ -1,5 +1,5 @@
-import { single } from './options/options.ts';
-import { defineCommand } from './parser/command.ts';
+import { single } from '../options/options.ts';
+import { defineCommand } from './command.ts';
 
 /** The scripts pass this before the words typed so far. */
 export const COMPLETION_REQUEST = '--get-yargs-completions';

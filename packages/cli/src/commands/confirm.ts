@@ -14,7 +14,7 @@ import {
 } from '@rollcall/deploy';
 import { risksText } from '../output/plan-text.ts';
 import { createPaint } from '../output/text.ts';
-import type { CommandHost } from './parser/command.ts';
+import type { CommandHost } from './command.ts';
 
 /** The command holds the cluster's lock, so a forgotten prompt would block someone else's rollback. */
 const PROMPT_TIMEOUT_MS = 120_000;

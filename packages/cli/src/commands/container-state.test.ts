@@ -3,7 +3,7 @@ import { type ContainerLife, containerLabels, type Engine, type Spec } from '@ro
 import { engineContainer, plainContainer } from '@rollcall/deploy/testing';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import * as polling from '../../../deploy/src/engine/poll-program.ts';
-import * as executor from '../../../deploy/src/execute/execute.ts';
+import * as executor from '../../../deploy/src/execute/run-steps.ts';
 import { runUnlocked } from './test-host.ts';
 
 beforeEach(() => void vi.spyOn(Project, 'find').mockResolvedValue(undefined));

@@ -2,9 +2,9 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { requireCluster } from '@rollcall/deploy';
 import { openDashboardTunnel } from '@rollcall/drivers';
+import { clusterOptions, port } from '../options/common-options.ts';
+import { defineCommand } from './command.ts';
 import { openCluster } from './open-cluster.ts';
-import { clusterOptions, port } from './options/common-options.ts';
-import { defineCommand } from './parser/command.ts';
 
 const OPENERS: Partial<Record<NodeJS.Platform, string>> = { darwin: 'open', win32: 'explorer' };
 

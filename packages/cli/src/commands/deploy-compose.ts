@@ -20,11 +20,11 @@ import {
   warnIfUpgradeDue,
   withSharedBalancers,
 } from '@rollcall/drivers';
+import type { clusterOptions } from '../options/common-options.ts';
+import type { ValuesOf } from '../options/options.ts';
 import { change } from './change.ts';
+import type { CommandHost } from './command.ts';
 import type { FileDeployOptions } from './deploy-file.ts';
-import type { clusterOptions } from './options/common-options.ts';
-import type { ValuesOf } from './options/options.ts';
-import type { CommandHost } from './parser/command.ts';
 
 /** @param named if empty, all services with an app are deployed */
 export async function deployComposed(

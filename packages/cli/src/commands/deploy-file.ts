@@ -40,8 +40,8 @@ import { upgradeWarnings, warnIfUpgradeDue } from '@rollcall/drivers';
 import { appResultText } from '../output/result-text.ts';
 import { createPaint } from '../output/text.ts';
 import { type ChangeOptions, change, type Intent } from './change.ts';
+import type { CommandHost } from './command.ts';
 import { connectToDriver, resumeRestore } from './open-cluster.ts';
-import type { CommandHost } from './parser/command.ts';
 import { expirePreviews } from './remove-previews.ts';
 
 export interface FileDeployOptions extends ChangeOptions {

@@ -21,11 +21,6 @@ import {
 import { nodeImage, warnIfUpgradeDue } from '@rollcall/drivers';
 import { parseRoute } from '@rollcall/membership';
 import { withBackupNodes } from '../desired/backup-nodes.ts';
-import { change } from './change.ts';
-import { guardAt } from './confirm.ts';
-import { deployComposed } from './deploy-compose.ts';
-import { deployFile } from './deploy-file.ts';
-import { openClusterAt } from './open-cluster.ts';
 import {
   batchSize,
   clusterOptions,
@@ -36,9 +31,14 @@ import {
   serviceName,
   startEmpty,
   yes,
-} from './options/common-options.ts';
-import { flag, group, list, single, type ValuesOf } from './options/options.ts';
-import { type CommandHost, defineCommand } from './parser/command.ts';
+} from '../options/common-options.ts';
+import { flag, group, list, single, type ValuesOf } from '../options/options.ts';
+import { change } from './change.ts';
+import { type CommandHost, defineCommand } from './command.ts';
+import { guardAt } from './confirm.ts';
+import { deployComposed } from './deploy-compose.ts';
+import { deployFile } from './deploy-file.ts';
+import { openClusterAt } from './open-cluster.ts';
 
 const options = {
   image: image({

@@ -1,8 +1,8 @@
 import { locateCluster } from '@rollcall/app-file';
+import { clusterOptions, dryRun, serviceName, yes } from '../options/common-options.ts';
+import { flag } from '../options/options.ts';
+import { defineCommand } from './command.ts';
 import { openClusterAt } from './open-cluster.ts';
-import { clusterOptions, dryRun, serviceName, yes } from './options/common-options.ts';
-import { flag } from './options/options.ts';
-import { defineCommand } from './parser/command.ts';
 import { removeCluster } from './remove-cluster.ts';
 import { removePreview } from './remove-previews.ts';
 

@@ -12,12 +12,12 @@ import {
   suggest,
   type Text,
 } from '@rollcall/deploy';
+import { clusterOptions, dryRun, node, readyTimeout, target } from '../options/common-options.ts';
+import { flag, type ValuesOf } from '../options/options.ts';
 import { drainText } from '../output/drain-text.ts';
 import { type ChangeOptions, change } from './change.ts';
+import { type CommandHost, defineCommand } from './command.ts';
 import { openCluster } from './open-cluster.ts';
-import { clusterOptions, dryRun, node, readyTimeout, target } from './options/common-options.ts';
-import { flag, type ValuesOf } from './options/options.ts';
-import { type CommandHost, defineCommand } from './parser/command.ts';
 
 export const drain = defineCommand({
   usage: 'drain [node]',

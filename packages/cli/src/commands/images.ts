@@ -10,9 +10,9 @@ import {
   wantedBuild,
   writeArchive,
 } from '@rollcall/drivers';
-import { filePath } from './options/common-options.ts';
-import { required, single } from './options/options.ts';
-import { type CommandHost, defineCommand } from './parser/command.ts';
+import { filePath } from '../options/common-options.ts';
+import { required, single } from '../options/options.ts';
+import { type CommandHost, defineCommand } from './command.ts';
 
 /** The images that commands obtain on their own, without the `rollcall/` prefix. */
 const NEEDED = ['haproxy', 'webapp', 'sidecar', 'runtime', 'backup', 'monitor'];

@@ -2,10 +2,10 @@ import { relative } from 'node:path';
 import { engineHost, initAppFile, recordMounts, remainingProblems } from '@rollcall/app-file';
 import { CliError, msg, NO_PORT, suggest } from '@rollcall/deploy';
 import * as v from 'valibot';
+import { clusterOptions, routes, target } from '../options/common-options.ts';
+import { onOrOff, single } from '../options/options.ts';
 import { createPaint, list } from '../output/text.ts';
-import { clusterOptions, routes, target } from './options/common-options.ts';
-import { onOrOff, single } from './options/options.ts';
-import { defineCommand } from './parser/command.ts';
+import { defineCommand } from './command.ts';
 
 export const init = defineCommand({
   usage: 'init',

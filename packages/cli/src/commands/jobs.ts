@@ -11,12 +11,12 @@ import {
   setJobPaused,
   suggest,
 } from '@rollcall/deploy';
+import { clusterOptions, json, serviceName } from '../options/common-options.ts';
+import { flag } from '../options/options.ts';
 import { jobLine, jobsText, outcomeText, runsText } from '../output/jobs-text.ts';
 import { createPaint } from '../output/text.ts';
+import { defineCommand } from './command.ts';
 import { openCluster } from './open-cluster.ts';
-import { clusterOptions, json, serviceName } from './options/common-options.ts';
-import { flag } from './options/options.ts';
-import { defineCommand } from './parser/command.ts';
 
 const ACTIONS = ['run', 'pause', 'resume'] as const;
 

@@ -20,12 +20,12 @@ import {
   timedLine,
 } from '@rollcall/deploy';
 import type { Host } from '../host.ts';
+import { clusterOptions, node } from '../options/common-options.ts';
+import { flag, single, withoutAlias } from '../options/options.ts';
 import type { Output } from '../output/stream.ts';
 import { type Color, createPaint } from '../output/text.ts';
+import { defineCommand } from './command.ts';
 import { openCluster } from './open-cluster.ts';
-import { clusterOptions, node } from './options/common-options.ts';
-import { flag, single, withoutAlias } from './options/options.ts';
-import { defineCommand } from './parser/command.ts';
 
 const DEFAULT_TAIL = 100;
 const COLORS: readonly Color[] = ['cyan', 'green', 'magenta', 'yellow', 'blue'];

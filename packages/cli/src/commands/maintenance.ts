@@ -9,11 +9,11 @@ import {
   serviceLines,
   suggest,
 } from '@rollcall/deploy';
+import { clusterOptions, dryRun, serviceName } from '../options/common-options.ts';
+import { flag, required } from '../options/options.ts';
 import { change } from './change.ts';
+import { defineCommand } from './command.ts';
 import { openCluster } from './open-cluster.ts';
-import { clusterOptions, dryRun, serviceName } from './options/common-options.ts';
-import { flag, required } from './options/options.ts';
-import { defineCommand } from './parser/command.ts';
 
 export const maintenance = defineCommand({
   usage: 'maintenance <service>',

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { report } from '../cli.ts';
 import { TerminalProgress } from '../output/terminal-progress.ts';
 import { COMMAND } from '../output/text.ts';
-import { Suggestions } from './parser/suggestions.ts';
+import { Suggestions } from '../parser/suggestions.ts';
 import { recordingHost } from './test-host.ts';
 
 it('completes a suggestion, but not the quoted text before it', () => {

@@ -5,8 +5,8 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { DockerEngine } from '../../../drivers/src/docker/docker-engine.ts';
 import { SwarmApi } from '../../../drivers/src/swarm/engine/api.ts';
 import { rollcall } from '../cli.ts';
+import type { CommandHost } from './command.ts';
 import { connectToDriver } from './open-cluster.ts';
-import type { CommandHost } from './parser/command.ts';
 import { recordingHost } from './test-host.ts';
 
 beforeEach(() => void vi.spyOn(Project, 'find').mockResolvedValue(undefined));

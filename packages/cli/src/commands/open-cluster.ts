@@ -15,7 +15,7 @@ import {
 import { connectTo, type DriverKeys, openDriver } from '@rollcall/drivers';
 import type { Host } from '../host.ts';
 import { type ChangeOptions, change } from './change.ts';
-import type { CommandHost } from './parser/command.ts';
+import type { CommandHost } from './command.ts';
 
 /**
  * Returns the driver of the cluster that the options or the app file name. The cluster need not exist yet. A

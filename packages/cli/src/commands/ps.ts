@@ -7,11 +7,11 @@ import {
 } from '@rollcall/deploy';
 import { readRestoreTests } from '@rollcall/deploy/internal';
 import { upgradeWarnings } from '@rollcall/drivers';
+import { clusterOptions, json } from '../options/common-options.ts';
 import { overviewText } from '../output/overview-text.ts';
 import { createPaint } from '../output/text.ts';
+import { defineCommand } from './command.ts';
 import { openCluster } from './open-cluster.ts';
-import { clusterOptions, json } from './options/common-options.ts';
-import { defineCommand } from './parser/command.ts';
 
 export const ps = defineCommand({
   usage: 'ps',

@@ -10,7 +10,7 @@ import {
 import { engineContainer, foundContainer } from '@rollcall/deploy/testing';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import * as polling from '../../../deploy/src/engine/poll-program.ts';
-import { HealthWatch } from '../../../deploy/src/readiness/health-watch.ts';
+import { HealthWatch } from '../../../deploy/src/verify/readiness/health-watch.ts';
 import { report } from '../cli.ts';
 import { recordingHost, runUnlocked } from './test-host.ts';
 

@@ -9,8 +9,8 @@ import {
   runningBackups,
   runningWorkload,
 } from '@rollcall/deploy';
+import type { CommandHost } from './command.ts';
 import { deployFile, type FileDeployOptions } from './deploy-file.ts';
-import type { CommandHost } from './parser/command.ts';
 import { appIfValid, rejectOtherRepository } from './restore-settings.ts';
 
 type RecoverOptions = ClusterSelection &

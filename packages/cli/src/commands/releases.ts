@@ -7,11 +7,11 @@ import {
   serviceContainers,
   suggest,
 } from '@rollcall/deploy';
+import { clusterOptions, json } from '../options/common-options.ts';
 import { releaseLine, releasesText } from '../output/releases-text.ts';
 import { createPaint } from '../output/text.ts';
+import { defineCommand } from './command.ts';
 import { openCluster } from './open-cluster.ts';
-import { clusterOptions, json } from './options/common-options.ts';
-import { defineCommand } from './parser/command.ts';
 
 export const releases = defineCommand({
   usage: 'releases',

@@ -24,8 +24,8 @@ import {
 } from '@rollcall/deploy';
 import { certificatesVolume } from '@rollcall/drivers';
 import { type ChangeOptions, change } from './change.ts';
+import type { CommandHost } from './command.ts';
 import { guardAt } from './confirm.ts';
-import type { CommandHost } from './parser/command.ts';
 
 interface RemovalOptions extends ChangeOptions {
   /** Undefined for the whole cluster. */

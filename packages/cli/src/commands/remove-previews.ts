@@ -14,7 +14,7 @@ import {
 } from '@rollcall/deploy';
 import { certificatesVolume, openDriver, otherEngine } from '@rollcall/drivers';
 import type { ChangeOptions } from './change.ts';
-import type { CommandHost } from './parser/command.ts';
+import type { CommandHost } from './command.ts';
 import { removeCluster } from './remove-cluster.ts';
 
 /**

@@ -1,9 +1,9 @@
 import { CliError, findNode, msg, requireCluster, suggest } from '@rollcall/deploy';
+import { clusterOptions, dryRun, node } from '../options/common-options.ts';
+import { required } from '../options/options.ts';
 import { change } from './change.ts';
+import { defineCommand } from './command.ts';
 import { openCluster } from './open-cluster.ts';
-import { clusterOptions, dryRun, node } from './options/common-options.ts';
-import { required } from './options/options.ts';
-import { defineCommand } from './parser/command.ts';
 
 export const remove = defineCommand({
   usage: 'remove <node>',

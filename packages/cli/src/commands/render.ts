@@ -3,9 +3,9 @@ import { isIP } from 'node:net';
 import { CliError, DEFAULT_SERVICE, serviceVariable } from '@rollcall/deploy';
 import type { ConfigurationValues, TemplateSource } from '@rollcall/haproxy-handler';
 import { isNodeName, type Route, tcpPortOf } from '@rollcall/membership';
-import { filePath, port } from './options/common-options.ts';
-import { flag, pairs } from './options/options.ts';
-import { defineCommand } from './parser/command.ts';
+import { filePath, port } from '../options/common-options.ts';
+import { flag, pairs } from '../options/options.ts';
+import { defineCommand } from './command.ts';
 
 export const render = defineCommand({
   usage: 'render',

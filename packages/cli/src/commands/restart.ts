@@ -1,9 +1,9 @@
 import { isScalable, requireBalancer, requireCluster } from '@rollcall/deploy';
 import { restartingDependents, selectTargets } from '../desired/restart-targets.ts';
+import { clusterOptions, dryRun, rolloutOptions, target, yes } from '../options/common-options.ts';
 import { change } from './change.ts';
+import { defineCommand } from './command.ts';
 import { openCluster } from './open-cluster.ts';
-import { clusterOptions, dryRun, rolloutOptions, target, yes } from './options/common-options.ts';
-import { defineCommand } from './parser/command.ts';
 
 export const restart = defineCommand({
   usage: 'restart [target]',

@@ -2,7 +2,7 @@ import { Project } from '@rollcall/app-file';
 import { CliError, containerLabels } from '@rollcall/deploy';
 import { engineContainer } from '@rollcall/deploy/testing';
 import { afterEach, expect, it, vi } from 'vitest';
-import * as program from '../../../deploy/src/backups/program.ts';
+import * as program from '../../../deploy/src/features/backups/program.ts';
 import { runUnlocked } from './test-host.ts';
 
 afterEach(() => void vi.restoreAllMocks());

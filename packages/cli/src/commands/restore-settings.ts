@@ -12,7 +12,7 @@ import {
 } from '@rollcall/app-file';
 import { type BackupConfig, CONFIG_FILE, type RepositoryConfig } from '@rollcall/backup';
 import { CliError, type Cluster, msg, suggest } from '@rollcall/deploy';
-import type { CommandHost } from './parser/command.ts';
+import type { CommandHost } from './command.ts';
 
 /** The keys under `x-rollcall.backup`. */
 const REPOSITORY_KEYS: Record<keyof RepositoryConfig, string> = {

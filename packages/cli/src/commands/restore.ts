@@ -13,9 +13,6 @@ import {
   suggest,
 } from '@rollcall/deploy';
 import { recordRestores } from '@rollcall/deploy/internal';
-import { change } from './change.ts';
-import { guardAt } from './confirm.ts';
-import { openClusterAt, resumeRestore } from './open-cluster.ts';
 import {
   clusterOptions,
   dryRun,
@@ -23,9 +20,12 @@ import {
   serviceName,
   startEmpty,
   yes,
-} from './options/common-options.ts';
-import { flag, list, single } from './options/options.ts';
-import { defineCommand } from './parser/command.ts';
+} from '../options/common-options.ts';
+import { flag, list, single } from '../options/options.ts';
+import { change } from './change.ts';
+import { defineCommand } from './command.ts';
+import { guardAt } from './confirm.ts';
+import { openClusterAt, resumeRestore } from './open-cluster.ts';
 import { recoverIfLost } from './recover.ts';
 import { warnOfUntestedSettings } from './restore-settings.ts';
 

@@ -12,12 +12,12 @@ import {
   suggest,
 } from '@rollcall/deploy';
 import { warnIfUpgradeDue } from '@rollcall/drivers';
+import { clusterOptions, dryRun, rolloutOptions, yes } from '../options/common-options.ts';
+import { single } from '../options/options.ts';
 import { change } from './change.ts';
+import { defineCommand } from './command.ts';
 import { guardAt } from './confirm.ts';
 import { openClusterAt } from './open-cluster.ts';
-import { clusterOptions, dryRun, rolloutOptions, yes } from './options/common-options.ts';
-import { single } from './options/options.ts';
-import { defineCommand } from './parser/command.ts';
 
 export const rollback = defineCommand({
   usage: 'rollback [release]',

@@ -1,9 +1,9 @@
 import { findRunTemplate, requireCluster } from '@rollcall/deploy';
+import { clusterOptions, target } from '../options/common-options.ts';
+import { required } from '../options/options.ts';
 import { attachOptions, runAttached } from './attach.ts';
+import { defineCommand } from './command.ts';
 import { openCluster } from './open-cluster.ts';
-import { clusterOptions, target } from './options/common-options.ts';
-import { required } from './options/options.ts';
-import { defineCommand } from './parser/command.ts';
 
 export const run = defineCommand({
   usage: 'run <service>',

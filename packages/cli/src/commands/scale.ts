@@ -13,12 +13,12 @@ import {
   type Text,
   type Workload,
 } from '@rollcall/deploy';
+import { clusterOptions, dryRun, readyTimeout, serviceName, yes } from '../options/common-options.ts';
+import { integer, required } from '../options/options.ts';
 import { change } from './change.ts';
+import { defineCommand } from './command.ts';
 import { guardAt } from './confirm.ts';
 import { openClusterAt } from './open-cluster.ts';
-import { clusterOptions, dryRun, readyTimeout, serviceName, yes } from './options/common-options.ts';
-import { integer, required } from './options/options.ts';
-import { defineCommand } from './parser/command.ts';
 
 export const scale = defineCommand({
   usage: 'scale <nodes>',

@@ -1,9 +1,9 @@
 import { CliError, type Engine } from '@rollcall/deploy';
 import { report } from '../cli.ts';
 import type { Host } from '../host.ts';
-import { parseCommandLine } from './parser/parse.ts';
-import { runCommand } from './parser/run.ts';
-import { Suggestions } from './parser/suggestions.ts';
+import { parseCommandLine } from '../parser/parse.ts';
+import { runCommand } from '../parser/run.ts';
+import { Suggestions } from '../parser/suggestions.ts';
 
 /** A host for unit tests that records stdout and stderr together. */
 export function recordingHost(overrides: Partial<Host> = {}): Host & { text(): string } {

@@ -21,12 +21,7 @@ import { nodeImage } from '@rollcall/drivers';
 import { givenSecrets, givenVariables } from '../desired/env-file.ts';
 import { requireFreeRoute } from '../desired/free-route.ts';
 import { affectedServices, DEFAULT_NODES, desiredNodes } from '../desired/nodes.ts';
-import { resultText } from '../output/result-text.ts';
-import { createPaint } from '../output/text.ts';
-import { change } from './change.ts';
-import { guardAt } from './confirm.ts';
-import { openClusterAt, requireSingleHost } from './open-cluster.ts';
-import { balancerOptions, portOptions } from './options/balancer-options.ts';
+import { balancerOptions, portOptions } from '../options/balancer-options.ts';
 import {
   clusterOptions,
   dryRun,
@@ -39,10 +34,15 @@ import {
   serviceName,
   settings,
   yes,
-} from './options/common-options.ts';
-import { group, integer, single } from './options/options.ts';
-import { pickRunOptions, runOptions } from './options/run-options.ts';
-import { defineCommand } from './parser/command.ts';
+} from '../options/common-options.ts';
+import { group, integer, single } from '../options/options.ts';
+import { pickRunOptions, runOptions } from '../options/run-options.ts';
+import { resultText } from '../output/result-text.ts';
+import { createPaint } from '../output/text.ts';
+import { change } from './change.ts';
+import { defineCommand } from './command.ts';
+import { guardAt } from './confirm.ts';
+import { openClusterAt, requireSingleHost } from './open-cluster.ts';
 
 export const up = defineCommand({
   usage: 'up',

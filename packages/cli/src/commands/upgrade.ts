@@ -1,13 +1,13 @@
 import { CliError, msg, requireCluster, withUnmanagedNodes } from '@rollcall/deploy';
 import { notUpgraded, type OtherBuild, otherBuilds, otherBuildsText, VERSION } from '@rollcall/drivers';
 import { upgradedCluster } from '../desired/upgraded.ts';
+import { clusterOptions, dryRun, rolloutOptions, yes } from '../options/common-options.ts';
+import { flag } from '../options/options.ts';
 import { resultText } from '../output/result-text.ts';
 import { createPaint, list } from '../output/text.ts';
 import { change } from './change.ts';
+import { defineCommand } from './command.ts';
 import { openCluster } from './open-cluster.ts';
-import { clusterOptions, dryRun, rolloutOptions, yes } from './options/common-options.ts';
-import { flag } from './options/options.ts';
-import { defineCommand } from './parser/command.ts';
 
 export const upgrade = defineCommand({
   usage: 'upgrade',

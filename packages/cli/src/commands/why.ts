@@ -35,13 +35,13 @@ import {
   workerState,
 } from '@rollcall/deploy';
 import { isNodeName } from '@rollcall/membership';
+import { clusterOptions, json } from '../options/common-options.ts';
+import { required, single } from '../options/options.ts';
 import { isAddress, reportOn, reportText, urlOf } from '../output/address-text.ts';
 import { routesText } from '../output/overview-text.ts';
 import { table } from '../output/text.ts';
+import { type CommandHost, defineCommand } from './command.ts';
 import { openCluster } from './open-cluster.ts';
-import { clusterOptions, json } from './options/common-options.ts';
-import { required, single } from './options/options.ts';
-import { type CommandHost, defineCommand } from './parser/command.ts';
 
 const nodeOrUrl = single({
   description: 'Name of a node, or a URL such as https://shop.example.com/cart or /cart',

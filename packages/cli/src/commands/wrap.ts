@@ -1,8 +1,8 @@
 import { commandLine } from '@rollcall/deploy';
 import { type AppPort, wrap as wrapImage } from '@rollcall/drivers';
-import { image } from './options/common-options.ts';
-import { required, single } from './options/options.ts';
-import { defineCommand } from './parser/command.ts';
+import { image } from '../options/common-options.ts';
+import { required, single } from '../options/options.ts';
+import { defineCommand } from './command.ts';
 
 export const wrap = defineCommand({
   usage: 'wrap <image>',

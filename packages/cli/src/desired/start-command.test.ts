@@ -1,7 +1,7 @@
 import { type Engine, startCommand } from '@rollcall/deploy';
 import { foundBalancer, foundContainer } from '@rollcall/deploy/testing';
 import { expect, it } from 'vitest';
-import { withServiceNames } from '../../../app-file/src/service-names.ts';
+import { withServiceNames } from '../../../app-file/src/specs/service-names.ts';
 import { selectTargets } from './restart-targets.ts';
 
 const spec = { image: 'shop', env: {}, service: 'web', isFromFile: true } as const;

@@ -1,7 +1,7 @@
 import { foundBalancer, foundContainer } from '@rollcall/deploy/testing';
 import { describe, expect, it } from 'vitest';
-import type { ReadStatus } from '../../../deploy/src/cluster/node-status.ts';
-import { buildOverview, type Observations } from '../../../deploy/src/cluster/overview/overview.ts';
+import type { ReadStatus } from '../../../deploy/src/state/node-status.ts';
+import { buildOverview, type Observations } from '../../../deploy/src/state/overview/overview.ts';
 import { overviewText, routesText } from './overview-text.ts';
 
 function status(node: string, more: Partial<ReadStatus> = {}): ReadStatus {

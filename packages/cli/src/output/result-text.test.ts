@@ -1,6 +1,6 @@
 import type { Overview, Published } from '@rollcall/deploy';
 import { expect, it } from 'vitest';
-import type { ContainerLine } from '../../../deploy/src/cluster/overview/overview.ts';
+import type { ContainerLine } from '../../../deploy/src/state/overview/overview.ts';
 import { addressesText, requestFor, resultText } from './result-text.ts';
 import type { Paint } from './text.ts';
 

@@ -1,15 +1,15 @@
 /** Every command that changes a cluster ends here. */
 
-import type { DriverContext } from '../driver.ts';
-import { runSteps } from '../execute/execute.ts';
+import { runSteps } from '../execute/run-steps.ts';
 import { Journal, type StepContext } from '../execute/step-context.ts';
 import { Watch } from '../execute/watch.ts';
-import { all } from '../model/async.ts';
 import type { Spec } from '../model/container.ts';
 import { Interruption, isRecoverable } from '../model/errors.ts';
-import { checkedPlan } from '../plan/checked-plan.ts';
 import type { Failure } from '../plan/desired.ts';
+import type { DriverContext } from '../plan/driver.ts';
 import type { CheckedPlan } from '../plan/planning.ts';
+import { all } from '../support/async.ts';
+import { checkedPlan } from './checked-plan.ts';
 
 /**
  * Runs a plan under the cluster's lock. It releases the lock before it waits for workers that are still in a job.

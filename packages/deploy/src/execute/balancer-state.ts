@@ -1,7 +1,7 @@
-import { balancerView, readStatus } from '../cluster/node-status.ts';
-import type { DeployContext } from '../context.ts';
 import { resolveUserId } from '../engine/user.ts';
 import { isLive } from '../model/container.ts';
+import type { DeployContext } from '../state/context.ts';
+import { balancerView, readStatus } from '../state/node-status.ts';
 
 /** What a balancer cannot learn from the members: the services without nodes, and those in maintenance. */
 const STATE_FILES = ['/nodes/.away-services.json', '/nodes/.maintenance.json'];

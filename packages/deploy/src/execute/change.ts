@@ -1,7 +1,7 @@
 /** What a step announces in the printed plan. */
 
 import type { Spec } from '../model/container.ts';
-import type { ServiceKey } from '../plan/workload.ts';
+import type { ServiceKey } from '../state/workload.ts';
 
 /** A line of the printed plan. */
 export type Change =

@@ -1,9 +1,10 @@
 /** Compose's `post_start` and `pre_stop`. As under Compose, they do not run when the engine itself restarts a container. */
-import type { DeployContext } from '../context.ts';
-import { within } from '../model/async.ts';
+
 import type { FoundContainer } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
 import type { ContainerHook } from '../model/extra-settings.ts';
+import type { DeployContext } from '../state/context.ts';
+import { within } from '../support/async.ts';
 
 type Hooked = Pick<FoundContainer, 'id' | 'node' | 'spec'>;
 

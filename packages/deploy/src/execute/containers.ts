@@ -1,9 +1,5 @@
 /** Actions on one container. */
 
-import { allContainers } from '../cluster/cluster.ts';
-import { killedText } from '../cluster/exits.ts';
-import { collectSecrets, secretAccess, secretPath } from '../cluster/secrets.ts';
-import type { DeployContext } from '../context.ts';
 import { healthOverride } from '../engine/health-file.ts';
 import { resolveUserId } from '../engine/user.ts';
 import {
@@ -21,13 +17,17 @@ import { isLeaving, leavingContainers, plainContainers } from '../model/labels.t
 import { inheritedNetworks } from '../model/networks.ts';
 import { choosePeers, peerServices } from '../model/peers.ts';
 import { shortImage } from '../model/release-name.ts';
-import { requireRunnable } from '../plan/require-runnable.ts';
-import type { ContainerRef } from '../plan/steps.ts';
-import { inheritedVolumes } from '../volumes/inherited.ts';
+import { allContainers } from '../state/cluster.ts';
+import type { DeployContext } from '../state/context.ts';
+import { killedText } from '../state/exits.ts';
+import { requireRunnable } from '../state/require-runnable.ts';
+import { collectSecrets, secretAccess, secretPath } from '../state/secrets.ts';
+import { inheritedVolumes } from '../state/volumes/inherited.ts';
 import { inheritState } from './balancer-state.ts';
 import { runPostStart, runPreStop } from './container-hooks.ts';
 import { openPorts } from './holders.ts';
 import type { StepContext } from './step-context.ts';
+import type { ContainerRef } from './steps.ts';
 
 /** Creates a container, and does not start it. @returns its ID */
 export async function create(container: DesiredContainer, context: DeployContext): Promise<string> {

@@ -1,20 +1,20 @@
 /** The operations that take old containers out of service, in ways that a rollback can revert. */
 
-import { readWithMarkers } from '../cluster/markers.ts';
 import { isDeepStrictEqual } from 'node:util';
-import { allContainers } from '../cluster/cluster.ts';
-import { isDrained, readStatus, readStatuses, setDrained, workerState } from '../cluster/node-status.ts';
-import { pendingRelease } from '../cluster/pending.ts';
-import { all } from '../model/async.ts';
 import { displayName, type FoundContainer, isLive } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
-import { msg, suggest } from '../model/message.ts';
-import type { ContainerRef, OperationOf } from '../plan/steps.ts';
-import { readyNow, untilReady } from '../readiness/wait.ts';
+import { allContainers } from '../state/cluster.ts';
+import { readWithMarkers } from '../state/markers.ts';
+import { isDrained, readStatus, readStatuses, setDrained, workerState } from '../state/node-status.ts';
+import { pendingRelease } from '../state/pending.ts';
+import { all } from '../support/async.ts';
+import { msg, suggest } from '../support/message.ts';
+import { readyNow, untilReady } from '../verify/readiness/wait.ts';
 import { refreshed, start, stop } from './containers.ts';
 import { untilIdle } from './drain.ts';
 import { JOB_PATIENCE_MS } from './remove.ts';
 import type { StepContext } from './step-context.ts';
+import type { ContainerRef, OperationOf } from './steps.ts';
 
 export async function drainOld(
   { containers, afterwards }: OperationOf<'drain'>,

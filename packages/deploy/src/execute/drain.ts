@@ -1,11 +1,11 @@
 import type { BackendStatus } from '@rollcall/backend';
 import * as v from 'valibot';
-import { type ReadStatus, readStatus, workerState } from '../cluster/node-status.ts';
-import type { DeployContext } from '../context.ts';
-import { poll, type Waiting } from '../model/async.ts';
 import { displayName, type FoundContainer, stopSeconds } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
-import { msg, suggest } from '../model/message.ts';
+import type { DeployContext } from '../state/context.ts';
+import { type ReadStatus, readStatus, workerState } from '../state/node-status.ts';
+import { poll, type Waiting } from '../support/async.ts';
+import { msg, suggest } from '../support/message.ts';
 
 const POLL_MS = 100;
 /** This is added to the node's own drain timeout, because the signal may arrive late on a busy host. */

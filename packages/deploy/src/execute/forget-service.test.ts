@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { Engine, ExecResult } from '../engine/engine.ts';
 import { containerLabels } from '../model/labels.ts';
 import { engineContainer } from '../model/test-containers.ts';
-import { recordedProgress } from '../model/test-progress.ts';
+import { recordedProgress } from '../support/test-progress.ts';
 import { forgetService } from './forget-service.ts';
 
 const ha = engineContainer('rollcall-ha', {

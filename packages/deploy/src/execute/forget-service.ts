@@ -1,11 +1,11 @@
-import { readCluster } from '../cluster/cluster.ts';
-import { readNodes } from '../cluster/overview/read-nodes.ts';
-import type { DeployContext } from '../context.ts';
 import type { Engine } from '../engine/engine.ts';
-import { all, poll } from '../model/async.ts';
 import { type FoundContainer, liveBalancers } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
-import { msg, suggest } from '../model/message.ts';
+import { readCluster } from '../state/cluster.ts';
+import type { DeployContext } from '../state/context.ts';
+import { readNodes } from '../state/overview/read-nodes.ts';
+import { all, poll } from '../support/async.ts';
+import { msg, suggest } from '../support/message.ts';
 
 /** This program in a balancer's container releases the routes of a service without nodes. */
 const FORGET = '/opt/rollcall/bin/forget-service';

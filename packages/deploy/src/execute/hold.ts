@@ -1,5 +1,5 @@
-import type { DeployContext } from '../context.ts';
 import { liveBalancers } from '../model/container.ts';
+import type { DeployContext } from '../state/context.ts';
 
 /** This program is in a balancer's container. Older balancers lack it and hold requests for ROLLCALL_WAIT_SECONDS. */
 const HOLD = '/opt/rollcall/bin/hold-requests';

@@ -1,14 +1,9 @@
 /** Starts and removes the port holders and the name holders of a cluster. */
 
-import type { Cluster } from '../cluster/cluster.ts';
-import type { DeployContext } from '../context.ts';
-import { sharedAddresses } from '../gateway/read.ts';
-import { all } from '../model/async.ts';
 import { type DesiredContainer, type FoundContainer, type HostPort, portsOf } from '../model/container.ts';
 import type { EngineContainer } from '../model/engine-container.ts';
 import { CliError } from '../model/errors.ts';
 import { lendsPorts } from '../model/gateway.ts';
-import { msg, suggest } from '../model/message.ts';
 import {
   type DesiredName,
   type NameHolder,
@@ -19,6 +14,11 @@ import {
 import { STAND_IN } from '../model/names.ts';
 import { newestBalancer } from '../model/nodes.ts';
 import { addressOf, type PortHolder, portHolders } from '../model/port-holders.ts';
+import type { Cluster } from '../state/cluster.ts';
+import type { DeployContext } from '../state/context.ts';
+import { all } from '../support/async.ts';
+import { msg, suggest } from '../support/message.ts';
+import { sharedAddresses } from './gateway/read.ts';
 import { exclusively } from './server-lock.ts';
 import { startPortHolder } from './start-holder.ts';
 

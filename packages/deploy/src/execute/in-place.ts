@@ -1,13 +1,13 @@
 /** The operations that replace balancers and sidecars under the same names. */
 
-import { keepLogs } from '../cluster/kept-logs.ts';
-import type { DeployContext } from '../context.ts';
-import { all } from '../model/async.ts';
 import { type FoundContainer, liveBalancers } from '../model/container.ts';
 import { STAND_IN } from '../model/names.ts';
 import { ownsPortHolders } from '../model/port-holders.ts';
-import { servingNodes } from '../readiness/serving.ts';
-import { readyNow } from '../readiness/wait.ts';
+import type { DeployContext } from '../state/context.ts';
+import { keepLogs } from '../state/kept-logs.ts';
+import { all } from '../support/async.ts';
+import { servingNodes } from '../verify/readiness/serving.ts';
+import { readyNow } from '../verify/readiness/wait.ts';
 import { stop } from './containers.ts';
 import { removeAll } from './remove.ts';
 import { startAll } from './start.ts';

@@ -1,8 +1,8 @@
-import type { DeployContext } from '../context.ts';
 import type { DesiredContainer } from '../model/container.ts';
 import { volumeSource } from '../model/mounts.ts';
 import { groupBySlot, serviceNodes } from '../model/nodes.ts';
-import { inheritedVolumes } from '../volumes/inherited.ts';
+import type { DeployContext } from '../state/context.ts';
+import { inheritedVolumes } from '../state/volumes/inherited.ts';
 
 export interface JobVolumes {
   /** The slot of the node whose anonymous volumes the job shares. */

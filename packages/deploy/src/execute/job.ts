@@ -1,10 +1,10 @@
-import type { Cluster } from '../cluster/cluster.ts';
-import type { DeployContext } from '../context.ts';
-import { poll } from '../model/async.ts';
 import { containerName, type DesiredContainer } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
 import { HOLDER_LABEL, oneOffContainers } from '../model/one-off.ts';
-import type { Workload } from '../plan/workload.ts';
+import type { Cluster } from '../state/cluster.ts';
+import type { DeployContext } from '../state/context.ts';
+import type { Workload } from '../state/workload.ts';
+import { poll } from '../support/async.ts';
 import { createOneOff, requireExisting } from './containers.ts';
 import { planJobVolumes } from './job-volumes.ts';
 import type { StepContext } from './step-context.ts';

@@ -1,11 +1,11 @@
 import { randomBytes } from 'node:crypto';
-import type { Cluster } from '../cluster/cluster.ts';
-import type { DeployContext } from '../context.ts';
 import type { EngineNetwork } from '../engine/engine.ts';
 import type { FoundContainer } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
 import { CLUSTER_LABEL } from '../model/labels.ts';
 import { ipv6NetworkName } from '../model/networks.ts';
+import type { Cluster } from '../state/cluster.ts';
+import type { DeployContext } from '../state/context.ts';
 
 /** @throws CliError `NAME_TAKEN` if the network exists and does not belong to the cluster */
 export function requireOwnNetwork(network: EngineNetwork | undefined, cluster: string): void {

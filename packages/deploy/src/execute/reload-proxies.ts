@@ -4,9 +4,9 @@
  */
 
 import { execProgram } from '../engine/exec-program.ts';
-import { all, within } from '../model/async.ts';
 import type { FoundContainer } from '../model/container.ts';
-import { serviceContainers } from '../plan/workload.ts';
+import { serviceContainers } from '../state/workload.ts';
+import { all, within } from '../support/async.ts';
 import type { StepContext } from './step-context.ts';
 
 /** Signals a graceful reload to each proxy's master, which is the topmost process with a child of its own name. */

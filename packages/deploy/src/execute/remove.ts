@@ -1,11 +1,11 @@
-import { keepLogs } from '../cluster/kept-logs.ts';
-import { readStatus, workerState } from '../cluster/node-status.ts';
-import { all, within } from '../model/async.ts';
 import { displayName, type FoundContainer } from '../model/container.ts';
 import { isLeaving, leavingName } from '../model/labels.ts';
-import type { OperationOf } from '../plan/steps.ts';
+import { keepLogs } from '../state/kept-logs.ts';
+import { readStatus, workerState } from '../state/node-status.ts';
+import { all, within } from '../support/async.ts';
 import { refreshed, stop } from './containers.ts';
 import type { StepContext } from './step-context.ts';
+import type { OperationOf } from './steps.ts';
 
 /** A worker that takes longer to stop is in a job, for which neither a rollback nor another command has to wait. */
 export const JOB_PATIENCE_MS = 5_000;

@@ -1,5 +1,5 @@
-import type { Cluster } from '../cluster/cluster.ts';
-import type { DeployContext } from '../context.ts';
+import type { Cluster } from '../state/cluster.ts';
+import type { DeployContext } from '../state/context.ts';
 
 /** Runs an action under the server's lock, with a new snapshot. */
 export async function exclusively<Context extends Pick<DeployContext, 'read' | 'lockServer'>>(

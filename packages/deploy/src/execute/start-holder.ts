@@ -1,5 +1,5 @@
-import type { Cluster } from '../cluster/cluster.ts';
 import type { DesiredContainer, HostPort } from '../model/container.ts';
+import type { Cluster } from '../state/cluster.ts';
 
 /** Creates and starts a port holder from a balancer's image. @throws CliError `PORT_TAKEN` */
 export async function startPortHolder(

@@ -1,20 +1,20 @@
 /** The operations that bring containers up. */
 
-import { all } from '../model/async.ts';
 import type { DesiredContainer } from '../model/container.ts';
 import { CliError, type CliErrorCode } from '../model/errors.ts';
 import { restartPolicyOf } from '../model/extra-settings.ts';
 import { distinctVolumes } from '../model/mounts.ts';
 import { shortImage } from '../model/release-name.ts';
-import type { OperationOf, Starting } from '../plan/steps.ts';
-import { untilPlainReady } from '../readiness/plain.ts';
-import { untilReady } from '../readiness/wait.ts';
-import { nestedVolumeWarnings } from '../volumes/nested.ts';
+import { nestedVolumeWarnings } from '../state/volumes/nested.ts';
+import { all } from '../support/async.ts';
+import { untilPlainReady } from '../verify/readiness/plain.ts';
+import { untilReady } from '../verify/readiness/wait.ts';
 import { runPostStart } from './container-hooks.ts';
 import { create, refreshed, requireExisting, start } from './containers.ts';
 import { openPorts } from './holders.ts';
 import { reloadProxies } from './reload-proxies.ts';
 import type { StepContext } from './step-context.ts';
+import type { OperationOf, Starting } from './steps.ts';
 
 /** After these errors, the container is kept. */
 const NOT_REMOVED: readonly CliErrorCode[] = ['NOT_READY', 'NODE_DOWN', 'ROUTE_REFUSED'];

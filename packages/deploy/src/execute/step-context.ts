@@ -1,5 +1,5 @@
-import type { DeployContext } from '../context.ts';
 import type { DesiredContainer, FoundContainer } from '../model/container.ts';
+import type { DeployContext } from '../state/context.ts';
 import type { Watch } from './watch.ts';
 
 /** What an execution has done so far. After a crash, the next command observes the containers instead. */

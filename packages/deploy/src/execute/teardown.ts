@@ -1,13 +1,13 @@
 /** The operations that only `rollcall down` has. */
 
-import { allContainers, type Cluster } from '../cluster/cluster.ts';
-import type { DeployContext } from '../context.ts';
 import type { EngineNetwork } from '../engine/engine.ts';
-import { all } from '../model/async.ts';
 import type { FoundContainer } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
-import { removeCopies } from '../releases/copies.ts';
-import { type KeptVolume, unusedVolumes } from '../volumes/unused.ts';
+import { allContainers, type Cluster } from '../state/cluster.ts';
+import type { DeployContext } from '../state/context.ts';
+import { removeCopies } from '../state/releases/copies.ts';
+import { type KeptVolume, unusedVolumes } from '../state/volumes/unused.ts';
+import { all } from '../support/async.ts';
 
 export type VolumeReport = (volume: KeptVolume, outcome: 'kept' | 'deleted' | 'in use') => void;
 

@@ -1,14 +1,14 @@
 /** The operations of `add`, `drain` and `maintenance`. */
 
-import { setDrained } from '../cluster/node-status.ts';
-import { readerWithUnmanagedNodes } from '../cluster/unmanaged.ts';
-import type { DeployContext } from '../context.ts';
-import { all } from '../model/async.ts';
 import { type FoundContainer, liveBalancers } from '../model/container.ts';
 import type { EngineContainer } from '../model/engine-container.ts';
 import { CliError } from '../model/errors.ts';
-import { msg, suggest } from '../model/message.ts';
-import { untilReady } from '../readiness/wait.ts';
+import type { DeployContext } from '../state/context.ts';
+import { setDrained } from '../state/node-status.ts';
+import { readerWithUnmanagedNodes } from '../state/unmanaged.ts';
+import { all } from '../support/async.ts';
+import { msg, suggest } from '../support/message.ts';
+import { untilReady } from '../verify/readiness/wait.ts';
 import { type DrainResult, untilDrained } from './drain.ts';
 import { appSidecars } from './networks.ts';
 

@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import type { RunningTurn } from '../context.ts';
 import { CliError } from '../model/errors.ts';
+import type { RunningTurn } from '../state/context.ts';
 import { takeTurns } from './turns.ts';
 
 /** A stuck dependency, a dependent that has passed it, and one that needs it to be ready. */

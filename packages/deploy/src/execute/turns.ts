@@ -1,8 +1,8 @@
-import type { RunningTurn } from '../context.ts';
-import type { Clock } from '../model/async.ts';
 import { CliError } from '../model/errors.ts';
-import type { Turn } from '../plan/steps.ts';
-import { Streak } from '../readiness/timeouts.ts';
+import type { RunningTurn } from '../state/context.ts';
+import type { Clock } from '../support/async.ts';
+import { Streak } from '../verify/readiness/timeouts.ts';
+import type { Turn } from './steps.ts';
 
 /** Many apps exit if their database is not up, although their file only requires that it has started. */
 const HEAD_START_MS = 10_000;

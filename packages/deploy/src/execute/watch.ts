@@ -1,10 +1,10 @@
-import type { DeployContext } from '../context.ts';
-import { within } from '../model/async.ts';
 import type { FoundContainer } from '../model/container.ts';
-import { HealthWatch } from '../readiness/health-watch.ts';
-import { ReadyTimes } from '../readiness/ready-times.ts';
-import { createWatches, untilReady, type Verification } from '../readiness/wait.ts';
-import { ResponseWatch } from '../responses/watch.ts';
+import type { DeployContext } from '../state/context.ts';
+import { within } from '../support/async.ts';
+import { HealthWatch } from '../verify/readiness/health-watch.ts';
+import { ReadyTimes } from '../verify/readiness/ready-times.ts';
+import { createWatches, untilReady, type Verification } from '../verify/readiness/wait.ts';
+import { ResponseWatch } from '../verify/responses/watch.ts';
 
 /** Most drains are over sooner, and then cost no check. */
 const CHECK_MS = 500;

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { abbreviate, INLINE_ITEMS_MAX } from '../support/message.ts';
 import {
   type DesiredContainer,
   type FoundContainer,
@@ -8,7 +9,6 @@ import {
   statsAddress,
 } from './container.ts';
 import { extraDifferences } from './extra-settings.ts';
-import { abbreviate, INLINE_ITEMS_MAX } from './message.ts';
 import { shortImage } from './release-name.ts';
 import { runSettingsDifferences } from './run-settings.ts';
 

@@ -1,4 +1,4 @@
-import type { Text } from './message.ts';
+import type { Text } from '../support/message.ts';
 
 /** The exit codes. 69 and 70 follow sysexits.h, and 130 follows the shells. */
 export const EXIT = { done: 0, failed: 1, usage: 2, noEngine: 69, bug: 70, interrupted: 130 } as const;

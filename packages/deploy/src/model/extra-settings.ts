@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as v from 'valibot';
+import { ORDERS } from '../support/order.ts';
 import { mountedFiles } from './copies.ts';
 import { serviceNetwork } from './network-settings.ts';
-import { ORDERS } from './order.ts';
 
 const words = v.array(v.string());
 

@@ -1,6 +1,6 @@
+import type { Order } from '../support/order.ts';
 import { type FoundContainer, isLive, type Spec } from './container.ts';
 import type { Mount } from './mounts.ts';
-import type { Order } from './order.ts';
 import { hasSchedule } from './schedule.ts';
 
 /**

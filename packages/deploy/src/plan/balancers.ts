@@ -3,6 +3,7 @@
 import type { BalancerChange, Change } from '../execute/change.ts';
 import { removeUnusedHolders } from '../execute/holders.ts';
 import { dismissStandIn, isStandIn, noteServing, reinstate, vacate } from '../execute/in-place.ts';
+import { call, type Operation, type Part, removal, type Step } from '../execute/steps.ts';
 import {
   type DesiredContainer,
   type FoundContainer,
@@ -15,7 +16,6 @@ import { balancerName, STAND_IN } from '../model/names.ts';
 import { RESTARTED } from './batches.ts';
 import { whyPortsClose } from './downtime.ts';
 import type { Observed } from './observed.ts';
-import { call, type Operation, type Part, removal, type Step } from './steps.ts';
 
 const FIRST = balancerName(0);
 const closePorts = call('close unused ports', removeUnusedHolders);

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
+import type { Strategy } from '../state/workload.ts';
 import { inBatches } from './batches.ts';
-import type { Strategy } from './workload.ts';
 
 function sizes(
   count: number,

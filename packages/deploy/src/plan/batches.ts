@@ -1,7 +1,7 @@
+import type { Starting } from '../execute/steps.ts';
 import type { FoundContainer, Spec } from '../model/container.ts';
-import type { Order } from '../model/order.ts';
-import type { Starting } from './steps.ts';
-import type { Strategy } from './workload.ts';
+import type { Strategy } from '../state/workload.ts';
+import type { Order } from '../support/order.ts';
 
 /** Each batch costs the time of a start and a stop, and memory for its nodes. */
 const BATCHES_AFTER_CANARY = 3;

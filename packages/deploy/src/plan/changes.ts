@@ -5,7 +5,7 @@ import { type FoundContainer, isLive, isPlaceholder } from '../model/container.t
 import { differences } from '../model/differences.ts';
 import { isNumbered } from '../model/names.ts';
 import { groupBySlot } from '../model/nodes.ts';
-import { containersOf, type ServiceKey, UNRESOLVED, type Workload } from './workload.ts';
+import { containersOf, type ServiceKey, UNRESOLVED, type Workload } from '../state/workload.ts';
 
 /**
  * @param obsolete the services to remove

@@ -1,19 +1,19 @@
-import type { Cluster } from '../cluster/cluster.ts';
-import type { SecretTexts } from '../cluster/secrets.ts';
 import type { EngineNetwork } from '../engine/engine.ts';
 import type { VolumeDefinition } from '../engine/volume-store.ts';
 import type { Change } from '../execute/change.ts';
 import type { StepContext } from '../execute/step-context.ts';
+import type { Step } from '../execute/steps.ts';
 import type { VolumeReport } from '../execute/teardown.ts';
 import type { DesiredContainer, FoundContainer } from '../model/container.ts';
 import type { Copy, DataPath } from '../model/copies.ts';
 import type { CliError } from '../model/errors.ts';
-import type { Progress } from '../model/progress.ts';
-import type { History } from '../releases/history.ts';
+import type { Cluster } from '../state/cluster.ts';
+import type { History } from '../state/releases/history.ts';
+import type { SecretTexts } from '../state/secrets.ts';
+import type { ServiceKey, Strategy, Workload } from '../state/workload.ts';
+import type { Progress } from '../support/progress.ts';
 import type { Placement } from './scheduler.ts';
-import type { Step } from './steps.ts';
 import type { DesiredTraffic } from './traffic.ts';
-import type { ServiceKey, Strategy, Workload } from './workload.ts';
 
 /** What a command wants the cluster to be. Whatever it omits stays as it is. */
 export interface DesiredApp {

@@ -1,10 +1,10 @@
 import { otherChange } from '../execute/change.ts';
+import { call, type Step } from '../execute/steps.ts';
 import { copiesOf } from '../model/copies.ts';
-import { counted } from '../model/message.ts';
+import type { Workload } from '../state/workload.ts';
+import { counted } from '../support/message.ts';
 import type { DesiredApp } from './desired.ts';
 import type { Observed } from './observed.ts';
-import { call, type Step } from './steps.ts';
-import type { Workload } from './workload.ts';
 
 /** Provides the files and directories that the changing services mount. */
 export function planFiles(

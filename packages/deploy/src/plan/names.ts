@@ -2,16 +2,16 @@
 
 import { otherChange, type ServiceChange } from '../execute/change.ts';
 import { holdName } from '../execute/holders.ts';
-import { all } from '../model/async.ts';
+import { call, type Step } from '../execute/steps.ts';
 import { isLive } from '../model/container.ts';
 import { addressingOf, type DesiredName, desiredName, type NameHolder } from '../model/name-holders.ts';
 import { newestNode, serviceNames } from '../model/nodes.ts';
+import { containersOf, type Dependency, isSameService, type Workload } from '../state/workload.ts';
+import { all } from '../support/async.ts';
 import type { DesiredApp } from './desired.ts';
 import type { Observed } from './observed.ts';
 import type { Planning } from './planning.ts';
 import type { Scheduler } from './scheduler.ts';
-import { call, type Step } from './steps.ts';
-import { containersOf, type Dependency, isSameService, type Workload } from './workload.ts';
 
 interface NameChange {
   readonly action: 'create' | 'connect' | 'replace';

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import type { NetworkDefinition } from '../model/network-settings.ts';
 import { engineContainer, foundContainer } from '../model/test-containers.ts';
+import type { Workload } from '../state/workload.ts';
 import type { Observed } from './observed.ts';
 import { planFor } from './test-plans.ts';
-import type { Workload } from './workload.ts';
 
 function workload(service: string, network: string, definition: NetworkDefinition = {}): Workload {
   const spec = { image: 'app', env: {}, service, extras: { networks: [{ network, definition }] } };

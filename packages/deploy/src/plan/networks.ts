@@ -4,16 +4,16 @@ import { isDeepStrictEqual } from 'node:util';
 import type { EngineNetwork } from '../engine/engine.ts';
 import { type Change, otherChange } from '../execute/change.ts';
 import { removeUnusedNetwork } from '../execute/networks.ts';
+import { call, type Step } from '../execute/steps.ts';
 import { parseComposeOrigin } from '../model/compose-origin.ts';
 import type { Spec } from '../model/container.ts';
 import { containerEndpoints, serviceEndpoints } from '../model/endpoints.ts';
 import { CliError } from '../model/errors.ts';
 import { CLUSTER_LABEL, isLeaving, networkLabels } from '../model/labels.ts';
-import { abbreviate } from '../model/message.ts';
 import { DEFINITION_LABEL, definitionText, type NetworkDefinition } from '../model/network-settings.ts';
+import type { Workload } from '../state/workload.ts';
+import { abbreviate } from '../support/message.ts';
 import type { Planning } from './planning.ts';
-import { call, type Step } from './steps.ts';
-import type { Workload } from './workload.ts';
 
 type Inputs = Pick<Planning, 'desired' | 'observed' | 'scheduler'>;
 

@@ -1,4 +1,5 @@
 import { undrainInterrupted } from '../execute/displace.ts';
+import { call, type Part, removal, type Step } from '../execute/steps.ts';
 import { type DesiredContainer, type FoundContainer, isLive, isPlaceholder } from '../model/container.ts';
 import { differences } from '../model/differences.ts';
 import { isAnonymous } from '../model/mounts.ts';
@@ -6,11 +7,10 @@ import { byNumber, type Names } from '../model/names.ts';
 import { currentPrefix, groupBySlot, type Slot } from '../model/nodes.ts';
 import { safeOrder } from '../model/safe-order.ts';
 import { hasSchedule } from '../model/schedule.ts';
+import { UNRESOLVED, type Workload } from '../state/workload.ts';
 import { type Batch, inBatches, withCanary } from './batches.ts';
 import { whyOutdated } from './changes.ts';
 import type { Observed } from './observed.ts';
-import { call, type Part, removal, type Step } from './steps.ts';
-import { UNRESOLVED, type Workload } from './workload.ts';
 
 /** The replacements run after the containers of `Part` have started, and before its last steps. */
 export interface NodesPart extends Part {

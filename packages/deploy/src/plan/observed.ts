@@ -1,8 +1,8 @@
 import type { EngineNetwork } from '../engine/engine.ts';
-import type { Sharing } from '../gateway/sharing.ts';
 import type { FoundContainer } from '../model/container.ts';
 import type { EngineContainer } from '../model/engine-container.ts';
 import type { NameHolder } from '../model/name-holders.ts';
+import type { Sharing } from '../state/gateway/sharing.ts';
 
 /** Everything that `plan` knows about a cluster. */
 export interface Observed {

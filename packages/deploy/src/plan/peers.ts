@@ -1,7 +1,7 @@
 import type { FoundContainer } from '../model/container.ts';
 import { peerServices } from '../model/peers.ts';
+import type { Workload } from '../state/workload.ts';
 import { whyOutdated } from './changes.ts';
-import type { Workload } from './workload.ts';
 
 /** Marks the containers that must be replaced because they use the namespaces or volumes of one that goes. */
 export function markLostPeers(

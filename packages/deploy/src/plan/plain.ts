@@ -1,13 +1,13 @@
 /** Plain containers run their image as it is. There is never more than one running in a slot. */
 
 import { followToExit, untilCompleted } from '../execute/job.ts';
+import { call, type Operation, removal, type Step } from '../execute/steps.ts';
 import { type DesiredContainer, type FoundContainer, isLive } from '../model/container.ts';
 import { differences } from '../model/differences.ts';
 import { defaultPrefix, type Names } from '../model/names.ts';
 import { groupBySlot } from '../model/nodes.ts';
+import { UNRESOLVED, type Workload } from '../state/workload.ts';
 import { createAhead, stopFirst } from './replacement.ts';
-import { call, type Operation, removal, type Step } from './steps.ts';
-import { UNRESOLVED, type Workload } from './workload.ts';
 
 /** Replicas are replaced one at a time, and additional ones start together. */
 export function planPlain(

@@ -1,11 +1,11 @@
-import type { SecretTexts } from '../cluster/secrets.ts';
 import type { Change } from '../execute/change.ts';
 import type { StepContext } from '../execute/step-context.ts';
+import type { Step } from '../execute/steps.ts';
 import type { Names } from '../model/names.ts';
+import type { SecretTexts } from '../state/secrets.ts';
 import type { DesiredApp } from './desired.ts';
 import type { Observed } from './observed.ts';
 import type { Scheduler } from './scheduler.ts';
-import type { Step } from './steps.ts';
 
 /** What all parts of one plan share. */
 export interface Planning {

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
+import type { Step } from '../execute/steps.ts';
 import { foundContainer } from '../model/test-containers.ts';
+import type { Strategy, Workload } from '../state/workload.ts';
 import type { Batch } from './batches.ts';
 import { replacement } from './replacement.ts';
-import type { Step } from './steps.ts';
 import { operationsOf, outline, planFor } from './test-plans.ts';
-import type { Strategy, Workload } from './workload.ts';
 
 function steps(count: number, strategy: Strategy = {}, watchMs = 5_000, extras = {}) {
   const old = Array.from({ length: count }, (_, index) => foundContainer(`s${index + 1}`));

@@ -1,9 +1,9 @@
 /** The one way to replace the nodes of a service. */
 
+import { call, namesOf, type Operation, type Starting, type Step } from '../execute/steps.ts';
 import { type FoundContainer, isLive } from '../model/container.ts';
-import type { Order } from '../model/order.ts';
+import type { Order } from '../support/order.ts';
 import type { Batch } from './batches.ts';
-import { call, namesOf, type Operation, type Starting, type Step } from './steps.ts';
 
 /** A node takes about this long to start, during which the canary is still the only new node in rotation. */
 const HEAD_START_MAX_MS = 2_500;

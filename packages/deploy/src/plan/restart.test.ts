@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
+import { startedBy } from '../execute/steps.ts';
 import type { FoundContainer } from '../model/container.ts';
 import { foundContainer } from '../model/test-containers.ts';
-import { startedBy } from './steps.ts';
 import { outline, planFor } from './test-plans.ts';
 
 const spec = { image: 'shop:1', env: {}, service: 'web', release: 7 };

@@ -1,19 +1,19 @@
 import type { ServiceChange } from '../execute/change.ts';
 import { stopAndStart } from '../execute/containers.ts';
+import { announced, call, type Step } from '../execute/steps.ts';
 import { type DesiredContainer, type FoundContainer, isScalable } from '../model/container.ts';
 import { differences } from '../model/differences.ts';
 import { CliError } from '../model/errors.ts';
-import { msg, suggest } from '../model/message.ts';
 import { balancerName, type Names, prefixOf } from '../model/names.ts';
 import { groupBySlot } from '../model/nodes.ts';
 import { safeOrder } from '../model/safe-order.ts';
+import { containersOf, type Strategy, serviceKeys } from '../state/workload.ts';
+import { msg, suggest } from '../support/message.ts';
 import { removeIdleStandIn, replaceInPlace } from './balancers.ts';
 import { type Batch, inBatches, RESTARTED, withCanary } from './batches.ts';
 import { countOf } from './changes.ts';
 import type { Planning } from './planning.ts';
 import { replacement } from './replacement.ts';
-import { announced, call, type Step } from './steps.ts';
-import { containersOf, type Strategy, serviceKeys } from './workload.ts';
 
 export function planRestart(planning: Planning): Step[] {
   if (!planning.desired.restart) return [];

@@ -1,7 +1,7 @@
+import type { Operation, Step } from '../execute/steps.ts';
 import type { FoundContainer } from '../model/container.ts';
 import type { DesiredName, NameHolder } from '../model/name-holders.ts';
-import type { Operation, Step } from './steps.ts';
-import type { Strategy, Workload } from './workload.ts';
+import type { Strategy, Workload } from '../state/workload.ts';
 
 /**
  * Plans the part of a desired app that an engine places on its hosts by itself. A driver makes one from what it has

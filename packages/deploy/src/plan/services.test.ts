@@ -2,9 +2,9 @@ import { expect, it } from 'vitest';
 import type { FoundContainer, Spec } from '../model/container.ts';
 import { Names } from '../model/names.ts';
 import { foundContainer } from '../model/test-containers.ts';
+import type { Workload } from '../state/workload.ts';
 import { planPlain } from './plain.ts';
 import { outline, planFor } from './test-plans.ts';
-import type { Workload } from './workload.ts';
 
 function workload(
   service: string,

@@ -4,9 +4,11 @@ import type { ServiceChange } from '../execute/change.ts';
 import { forgetService } from '../execute/forget-service.ts';
 import { runHook } from '../execute/job.ts';
 import { disconnectApps } from '../execute/networks.ts';
+import { announced, call, namesOf, type Part, removal, type Step, startedBy } from '../execute/steps.ts';
 import { liveBalancers } from '../model/container.ts';
 import { servesNames } from '../model/service-names.ts';
-import { untilAllReady } from '../readiness/wait.ts';
+import { containersOf, isSameService, type ServiceKey, type Workload } from '../state/workload.ts';
+import { untilAllReady } from '../verify/readiness/wait.ts';
 import { planBalancers } from './balancers.ts';
 import { asOneBatch, canShare } from './batches.ts';
 import type { DesiredApp } from './desired.ts';
@@ -17,10 +19,8 @@ import type { Planning } from './planning.ts';
 import { replacement } from './replacement.ts';
 import { restartSteps } from './restart.ts';
 import { type ChangeStage, planStages, type Stage } from './stages.ts';
-import { announced, call, namesOf, type Part, removal, type Step, startedBy } from './steps.ts';
 import { blocks, mayOverlap, routeHolders } from './succession.ts';
 import { type Branch, inTurns, splitStage } from './turns.ts';
-import { containersOf, isSameService, type ServiceKey, type Workload } from './workload.ts';
 
 export function planServices(
   differing: readonly ServiceChange[],

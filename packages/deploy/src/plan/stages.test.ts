@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import type { FoundContainer, Spec } from '../model/container.ts';
 import { foundContainer } from '../model/test-containers.ts';
+import type { Workload } from '../state/workload.ts';
 import { planChanges } from './changes.ts';
 import { planStages } from './stages.ts';
-import type { Workload } from './workload.ts';
 
 function target(
   service: string,

@@ -1,7 +1,7 @@
 /** Decides in which order the services of an app change. */
 import { isDeployed, type ServiceChange } from '../execute/change.ts';
+import type { Workload } from '../state/workload.ts';
 import { allDependencies } from './changes.ts';
-import type { Workload } from './workload.ts';
 
 /** Changes these services together, and waits until they are ready. */
 export interface ChangeStage {

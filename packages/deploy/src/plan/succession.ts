@@ -3,10 +3,10 @@
 import { INTERNAL_ROUTE } from '@rollcall/membership';
 import type { FoundContainer } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
-import { msg, suggest } from '../model/message.ts';
 import { volumeSource, writtenSources } from '../model/mounts.ts';
 import { safeOrder } from '../model/safe-order.ts';
-import { containersOf, type Workload } from './workload.ts';
+import { containersOf, type Workload } from '../state/workload.ts';
+import { msg, suggest } from '../support/message.ts';
 
 /** Whether the containers of an obsolete service must stop before a service takes their name, host ports or data. */
 export function blocks(obsolete: readonly FoundContainer[], { service, spec }: Workload): boolean {

@@ -1,25 +1,25 @@
 /** Plans `rollcall down`. */
 
-import { allContainers } from '../cluster/cluster.ts';
-import { clearPending } from '../cluster/pending.ts';
 import type { EngineNetwork } from '../engine/engine.ts';
 import { otherChange } from '../execute/change.ts';
 import { removeAllHolders } from '../execute/holders.ts';
 import { disconnectApps, removeUnusedNetwork } from '../execute/networks.ts';
+import { call, type Step } from '../execute/steps.ts';
 import { removeAllCopies, removeNetwork, removeOneOffs, settleVolumes } from '../execute/teardown.ts';
 import type { FoundContainer } from '../model/container.ts';
 import { leavingContainers } from '../model/labels.ts';
-import { abbreviate, counted } from '../model/message.ts';
 import { DEFINITION_LABEL } from '../model/network-settings.ts';
 import { ipv6NetworkName } from '../model/networks.ts';
 import { oneOffContainers } from '../model/one-off.ts';
 import { portHolders } from '../model/port-holders.ts';
-import { writtenMounts } from '../risks/data.ts';
-import { externalVolumes, type KeptVolume, unusedVolumes } from '../volumes/unused.ts';
+import { allContainers } from '../state/cluster.ts';
+import { clearPending } from '../state/pending.ts';
+import { externalVolumes, type KeptVolume, unusedVolumes } from '../state/volumes/unused.ts';
+import { abbreviate, counted } from '../support/message.ts';
 import type { Teardown } from './desired.ts';
 import type { Planning } from './planning.ts';
+import { writtenMounts } from './risks/data.ts';
 import type { Scheduler } from './scheduler.ts';
-import { call, type Step } from './steps.ts';
 
 /**
  * @param serviceRemoval the steps that remove `teardown.service`

@@ -1,11 +1,11 @@
 /** Plans for unit tests. */
 
+import { plan } from '../app/plan.ts';
+import { namesOf, type Operation, type Step } from '../execute/steps.ts';
 import type { FoundContainer } from '../model/container.ts';
 import type { DesiredApp } from './desired.ts';
 import type { Observed } from './observed.ts';
-import { plan } from './plan.ts';
 import type { Plan } from './planning.ts';
-import { namesOf, type Operation, type Step } from './steps.ts';
 
 export function planFor(
   containers: readonly FoundContainer[],

@@ -3,6 +3,7 @@
 import { otherChange } from '../execute/change.ts';
 import type { DrainResult } from '../execute/drain.ts';
 import { disconnectApps } from '../execute/networks.ts';
+import { call, type Step } from '../execute/steps.ts';
 import {
   connectApp,
   disconnectUnlessAdded,
@@ -12,7 +13,6 @@ import {
 } from '../execute/traffic.ts';
 import { type DesiredContainer, displayName, type FoundContainer } from '../model/container.ts';
 import type { EngineContainer } from '../model/engine-container.ts';
-import { call, type Step } from './steps.ts';
 
 export interface DesiredTraffic {
   readonly added?: AddedApp;

@@ -2,11 +2,12 @@
  * Decides which changes may begin before earlier ones are over. `service_started` does not promise that a dependency
  * becomes ready by itself: it may be waiting for its dependent.
  */
+
+import type { Step, Turn } from '../execute/steps.ts';
 import { type FoundContainer, isLive } from '../model/container.ts';
+import { containersOf, type Workload } from '../state/workload.ts';
 import { allDependencies } from './changes.ts';
 import type { ChangeStage } from './stages.ts';
-import type { Step, Turn } from './steps.ts';
-import { containersOf, type Workload } from './workload.ts';
 
 export interface Branch {
   readonly steps: readonly Step[];

@@ -15,6 +15,7 @@ import {
   stopSeconds,
   variablesOf,
 } from '@rollcall/deploy';
+import { signalForS6 } from '../images/wrap/wrap-recipe.ts';
 import { commandVariables, dropsCmd } from './app-command.ts';
 import { portOptions } from './balancer-ports.ts';
 import type { ContainerDefaults } from './container-defaults.ts';
@@ -22,7 +23,6 @@ import { extraHostOptions, extraOptions, plainOptions } from './extra-options.ts
 import { logConfig } from './log-config.ts';
 import { mounts } from './mounts.ts';
 import { firstEndpoint } from './service-names.ts';
-import { signalForS6 } from './wrap-recipe.ts';
 
 /**
  * The Engine API's options for a container of a cluster, without its image.

@@ -9,9 +9,9 @@ import {
   statusOf,
   withLocalImages,
 } from '@rollcall/docker';
+import { ORIGINAL_TAG } from '../images/wrap/wrap-recipe.ts';
 import { pruneWrapCache } from './build-cache.ts';
 import { withUnstartedContainer } from './unstarted-container.ts';
-import { ORIGINAL_TAG } from './wrap-recipe.ts';
 
 /** The containerd store compresses each new layer. At the default level, that is most of a wrap's time. */
 const FAST_EXPORT = {

@@ -14,9 +14,9 @@ import type { SwarmHost } from './model.ts';
 import { pullOnHosts } from './pull-job.ts';
 import { removeServices } from './wait.ts';
 
-vi.mock('../../../deploy/src/readiness/wait.ts');
-vi.mock('../../../deploy/src/readiness/serving.ts');
-vi.mock('../../../deploy/src/cluster/node-status.ts', () => ({
+vi.mock('../../../deploy/src/verify/readiness/wait.ts');
+vi.mock('../../../deploy/src/verify/readiness/serving.ts');
+vi.mock('../../../deploy/src/state/node-status.ts', () => ({
   readStatus: async () => ({}),
   balancerView: () => ({ servers: [{ up: true }] }),
 }));

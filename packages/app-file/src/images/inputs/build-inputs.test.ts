@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { baseImages } from '@rollcall/drivers';
 import fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
+import { Dockerignore } from '../../dockerfile/dockerignore.ts';
 import { coversSteps, readInputs } from './build-inputs.ts';
 import { copiedPaths } from './copied-paths.ts';
-import { Dockerignore } from './dockerignore.ts';
 
 const CHECKOUT = `umask 022; mkdir -p app/src app/docs shared; cd app; touch src/a src/keep.log docs/a package.json ../shared/a
 printf 'FROM node\\nCOPY package*.json src /app/\\n' > Dockerfile; printf '**/*.log\\n!src/keep.log\\n' > .dockerignore`;

@@ -4,10 +4,10 @@ import { readFile } from 'node:fs/promises';
 import { isAbsolute, join, resolve } from 'node:path';
 import { ownName } from '@rollcall/deploy';
 import { baseImages, type ImageHost, type ServiceBuild, wantedBuild } from '@rollcall/drivers';
+import { Dockerignore } from '../../dockerfile/dockerignore.ts';
 import { mappingAt } from '../../file/values.ts';
 import { contextDigest } from './context-digest.ts';
 import { copiedPaths, WHOLE_CONTEXT } from './copied-paths.ts';
-import { Dockerignore } from './dockerignore.ts';
 
 /** With these keys, the file requests something new from every build. */
 const ALWAYS_BUILT = ['no_cache', 'no_cache_filter', 'pull'];

@@ -2,9 +2,9 @@ import { createHash } from 'node:crypto';
 import { createReadStream, type Dirent } from 'node:fs';
 import { readdir, readlink, stat } from 'node:fs/promises';
 import { basename, dirname, join, posix } from 'node:path';
-import { git } from '../../checkout.ts';
+import { type Dockerignore, PathPattern } from '../../dockerfile/dockerignore.ts';
+import { git } from '../../source/checkout.ts';
 import { WHOLE_CONTEXT } from './copied-paths.ts';
-import { type Dockerignore, PathPattern } from './dockerignore.ts';
 
 const CONCURRENT_READS = 32;
 /** Git tracks the owner's execute bit. An app that is not root needs the others' read bit, which the usual umasks keep. */

@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { instructions } from '../../init/dockerfile.ts';
+import { instructions } from '../../dockerfile/dockerfile.ts';
 
 export const WHOLE_CONTEXT = '**';
 

@@ -1,23 +1,23 @@
 /** A deploy or a rollback reports what it has observed of the app, whether it succeeds or fails. */
 
-import { runningBackups } from '../../backups/deployed.ts';
-import type { Cluster } from '../../cluster/cluster.ts';
 import type { Change } from '../../execute/change.ts';
 import { serviceChanges } from '../../execute/change.ts';
 import type { StepContext } from '../../execute/step-context.ts';
-import type { Waiting } from '../../model/async.ts';
-import { all, poll } from '../../model/async.ts';
+import { call } from '../../execute/steps.ts';
 import { isLive, isPlaceholder } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
-import type { Text } from '../../model/message.ts';
-import { abbreviate, counted, msg, suggest } from '../../model/message.ts';
 import type { DesiredApp, Failure } from '../../plan/desired.ts';
 import type { CheckedPlan } from '../../plan/planning.ts';
 import { ROLLED_BACK } from '../../plan/replacement.ts';
-import { call } from '../../plan/steps.ts';
-import { containersOf, serviceContainers } from '../../plan/workload.ts';
-import { readyNow } from '../../readiness/wait.ts';
-import { RUNS_RELEASE } from '../../releases/transaction.ts';
+import type { Cluster } from '../../state/cluster.ts';
+import { containersOf, serviceContainers } from '../../state/workload.ts';
+import type { Waiting } from '../../support/async.ts';
+import { all, poll } from '../../support/async.ts';
+import type { Text } from '../../support/message.ts';
+import { abbreviate, counted, msg, suggest } from '../../support/message.ts';
+import { readyNow } from '../../verify/readiness/wait.ts';
+import { runningBackups } from '../backups/deployed.ts';
+import { RUNS_RELEASE } from '../releases/transaction.ts';
 import type { Entrance, Visit } from './routes.ts';
 import { entrancesOf, visitAll } from './routes.ts';
 

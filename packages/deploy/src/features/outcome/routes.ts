@@ -1,16 +1,16 @@
 /** Requests an app's routes as a visitor would: through its balancer, and following redirects. */
 
 import { INTERNAL_ROUTE } from '@rollcall/membership';
-import type { Cluster } from '../../cluster/cluster.ts';
-import { all } from '../../model/async.ts';
 import type { FoundContainer } from '../../model/container.ts';
 import { isPlaceholder, liveBalancers } from '../../model/container.ts';
 import { CLUSTER_LABEL, specInLabels } from '../../model/labels.ts';
 import { routesVariable } from '../../model/service-variables.ts';
-import { serviceContainers } from '../../plan/workload.ts';
-import type { ProbeTarget } from '../../responses/probe.ts';
-import { sendRequest } from '../../responses/probe.ts';
-import { probedUrls } from '../../responses/probe-plan.ts';
+import type { Cluster } from '../../state/cluster.ts';
+import { serviceContainers } from '../../state/workload.ts';
+import { all } from '../../support/async.ts';
+import type { ProbeTarget } from '../../verify/responses/probe.ts';
+import { sendRequest } from '../../verify/responses/probe.ts';
+import { probedUrls } from '../../verify/responses/probe-plan.ts';
 
 /** For each service, which may have thousands. */
 const ROUTES_MAX = 20;

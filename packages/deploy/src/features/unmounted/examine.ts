@@ -1,12 +1,12 @@
 /** Finds the data that a container holds outside its mounts. */
 
 import { posix } from 'node:path';
-import { secretPath } from '../../cluster/secrets.ts';
 import type { ContainerFiles } from '../../engine/container-files.ts';
 import type { Engine } from '../../engine/engine.ts';
-import { all } from '../../model/async.ts';
 import type { FoundContainer } from '../../model/container.ts';
 import { isBelow } from '../../model/mounts.ts';
+import { secretPath } from '../../state/secrets.ts';
+import { all } from '../../support/async.ts';
 import type { Candidate, Location } from './candidates.ts';
 import { findCandidates, hasDatabaseSignature, isDocument, isWithin, locate } from './candidates.ts';
 

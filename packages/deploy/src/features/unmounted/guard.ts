@@ -1,25 +1,24 @@
 /** Keeps a plan from silently deleting the data that containers hold outside their mounts. */
 
-import { bypassedVolumeRisks } from './risks.ts';
-import { dataVolumes } from '../../backups/spec.ts';
-import type { Cluster } from '../../cluster/cluster.ts';
-import type { DeployContext } from '../../context.ts';
 import { serviceChanges } from '../../execute/change.ts';
 import type { StepContext } from '../../execute/step-context.ts';
-import { all } from '../../model/async.ts';
+import type { Step } from '../../execute/steps.ts';
+import { call } from '../../execute/steps.ts';
 import type { FoundContainer } from '../../model/container.ts';
 import { CliError, isRecoverable } from '../../model/errors.ts';
+import { riskyChanges } from '../../model/risk.ts';
 import type { DesiredApp } from '../../plan/desired.ts';
 import type { Around, CheckedPlan, Plan } from '../../plan/planning.ts';
 import type { Placement } from '../../plan/scheduler.ts';
-import type { Step } from '../../plan/steps.ts';
-import { call } from '../../plan/steps.ts';
-import { riskyChanges } from '../../risks/risk.ts';
+import type { Cluster } from '../../state/cluster.ts';
+import type { DeployContext } from '../../state/context.ts';
+import { all } from '../../support/async.ts';
+import { dataVolumes } from '../backups/spec.ts';
 import type { Examined } from './examine.ts';
 import { examine } from './examine.ts';
 import { keepCopy } from './keep.ts';
 import { aroundMoves, findMoves, movedLocations, withMovedVolumes } from './moves.ts';
-import { lossRisks, relocationRisks } from './risks.ts';
+import { bypassedVolumeRisks, lossRisks, relocationRisks } from './risks.ts';
 
 /** A command plans again after it has shipped its images, from the same snapshot. */
 const examinations = new WeakMap<Cluster['all'], Map<string, Promise<Examined | CliError | undefined>>>();

@@ -1,12 +1,12 @@
 /** Keeps a copy of the data that would be removed with a container. */
 
-import { isBelow } from '../../model/mounts.ts';
-import type { Cluster } from '../../cluster/cluster.ts';
 import type { ContainerFiles } from '../../engine/container-files.ts';
 import type { StepContext } from '../../execute/step-context.ts';
 import { CliError } from '../../model/errors.ts';
 import { shortId } from '../../model/kept-name.ts';
-import { abbreviate } from '../../model/message.ts';
+import { isBelow } from '../../model/mounts.ts';
+import type { Cluster } from '../../state/cluster.ts';
+import { abbreviate } from '../../support/message.ts';
 import { pathsOf } from './candidates.ts';
 import type { Examined } from './examine.ts';
 import { mountedPaths } from './examine.ts';

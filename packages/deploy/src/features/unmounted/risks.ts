@@ -1,22 +1,21 @@
 /** The marked steps for data outside volumes, with the lines that would keep it. */
 
-import type { Engine } from '../../engine/engine.ts';
-import { shortId } from '../../model/kept-name.ts';
-import { execProgram } from '../../engine/exec-program.ts';
-import type { FoundContainer } from '../../model/container.ts';
-import { mountedPaths } from './examine.ts';
 import { posix } from 'node:path';
-import { dataVolumes } from '../../backups/spec.ts';
 import type { ContainerFiles } from '../../engine/container-files.ts';
-import { all } from '../../model/async.ts';
-import type { Spec } from '../../model/container.ts';
-import { abbreviate, INLINE_ITEMS_MAX } from '../../model/message.ts';
+import type { Engine } from '../../engine/engine.ts';
+import { execProgram } from '../../engine/exec-program.ts';
+import type { FoundContainer, Spec } from '../../model/container.ts';
+import { shortId } from '../../model/kept-name.ts';
+import type { Risk } from '../../model/risk.ts';
+import { riskyChanges } from '../../model/risk.ts';
 import type { DesiredApp } from '../../plan/desired.ts';
-import type { Risk } from '../../risks/risk.ts';
-import { riskyChanges } from '../../risks/risk.ts';
+import { all } from '../../support/async.ts';
+import { abbreviate, INLINE_ITEMS_MAX } from '../../support/message.ts';
+import { dataVolumes } from '../backups/spec.ts';
 import type { Location } from './candidates.ts';
 import { isWithin, volumePathFor } from './candidates.ts';
 import type { Examined } from './examine.ts';
+import { mountedPaths } from './examine.ts';
 import { KEPT_BYTES_MAX, KEPT_SIZE_TEXT, printablePath } from './keep.ts';
 import type { Move } from './moves.ts';
 import { belongsIn, movedLocations } from './moves.ts';

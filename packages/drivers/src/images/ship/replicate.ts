@@ -1,7 +1,7 @@
 /** Gives another engine an image that is equivalent to one on the cluster's engine. */
 import { type Engine, isWrapped, parseWrapLabel, runtimeOf } from '@rollcall/deploy';
-import { createRecipe } from '../../docker/wrap-recipe.ts';
 import type { ImageHost } from '../obtain.ts';
+import { createRecipe } from '../wrap/wrap-recipe.ts';
 import { shipImage } from './ship.ts';
 
 /** A build that was just sent to the manager is among this many of the newest local images. */

@@ -22,10 +22,10 @@ import {
   type WrapLabel,
   wrapLabels,
 } from '@rollcall/deploy';
-import { type AppPort, createRecipe, RUNTIME_IMAGE } from '../../docker/wrap-recipe.ts';
 import { DEFERRED_IMAGE, defer, type ImageHost } from '../obtain.ts';
 import { requireImage } from '../require-image.ts';
 import { architectureWarning } from './architecture.ts';
+import { type AppPort, createRecipe, RUNTIME_IMAGE } from './wrap-recipe.ts';
 import { chooseTag } from './wrap-tag.ts';
 
 export { MADE_FROM, RUNTIME_IMAGE };

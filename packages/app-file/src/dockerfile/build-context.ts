@@ -1,0 +1,51 @@
+import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { join, posix, resolve } from 'node:path';
+import { decodeText } from '@rollcall/templating/files';
+import type { Build } from '../file/compose-services.ts';
+import { type DockerfileFacts, parseDockerfile } from './dockerfile.ts';
+import { Dockerignore, PathPattern } from './dockerignore.ts';
+
+const ENV_FILE = '.env';
+
+export interface BuildFacts extends DockerfileFacts {
+  readonly dockerignore: string;
+  /** The path of a `.env` file that the build would copy into the image. */
+  readonly leakedEnvFile: string | undefined;
+}
+
+/** Returns undefined if the Dockerfile cannot be read, as for a remote context. Compose reports that when it builds. */
+export async function readBuild(build: Build, directory: string): Promise<BuildFacts | undefined> {
+  const context = resolve(directory, build.context);
+  const dockerfile = resolve(context, build.dockerfile);
+  const text = build.dockerfile_inline ?? (await readIfPossible(dockerfile));
+  if (text === undefined) return undefined;
+  const facts = parseDockerfile(text, build.target);
+  const ignored =
+    (await readIfPossible(`${dockerfile}.dockerignore`)) ??
+    (await readIfPossible(join(context, '.dockerignore')));
+  const envFile = join(context, ENV_FILE);
+  const isLeaked = existsSync(envFile) && copiesEnvFile(facts.sources, ignored ?? '');
+  return { ...facts, dockerignore: ignored ?? '', leakedEnvFile: isLeaked ? envFile : undefined };
+}
+
+export function copiesEnvFile(sources: readonly string[], dockerignore: string): boolean {
+  const isCopied = (source: string) => new PathPattern(clean(source) || '**').depthIn(ENV_FILE) > 0;
+  try {
+    return !new Dockerignore(dockerignore).ignores(ENV_FILE) && sources.some(isCopied);
+  } catch {
+    // The build reports an invalid pattern.
+    return true;
+  }
+}
+
+/** Returns a path relative to the context; empty for the context itself. */
+function clean(path: string): string {
+  return posix.resolve('/', path).slice(1);
+}
+
+async function readIfPossible(path: string): Promise<string | undefined> {
+  return await readFile(path)
+    .then((bytes) => decodeText(bytes, path))
+    .catch(() => undefined);
+}

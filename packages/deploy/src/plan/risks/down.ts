@@ -1,0 +1,37 @@
+import { isAnonymous } from '../../model/mounts.ts';
+import { type Risk, riskyChanges } from '../../model/risk.ts';
+import { allContainers } from '../../state/cluster.ts';
+import type { KeptVolume } from '../../state/volumes/unused.ts';
+import { abbreviate, counted } from '../../support/message.ts';
+import type { Teardown } from '../desired.ts';
+import { removedBy, vacatedVolumes } from '../teardown.ts';
+import { mountName } from './data.ts';
+
+/** The risks of `rollcall down`. For a local cluster from `rollcall up`, only deleted data counts. */
+export function downRisks(teardown: Teardown): Risk[] {
+  const { cluster, service, deletesVolumes } = teardown;
+  const releases = teardown.history.releases.length;
+  const [all, removed, unused] = [allContainers(cluster), removedBy(teardown), vacatedVolumes(teardown)];
+  const deletions = (deletesVolumes ? unused : []).map(
+    (volume): Risk => ({ kind: 'deletion', text: `${volumeText(volume)} will be deleted with all its data` }),
+  );
+  if (cluster.engine.isLocal && !cluster.hasAppFile && !all.some(({ spec }) => spec?.isFromFile))
+    return deletions;
+  const services = [...new Set(removed.flatMap((each) => each.service ?? []))];
+  const detached = deletesVolumes ? [] : unused.filter(isAnonymous);
+  const history = `the history of ${counted(releases, 'release')} will be deleted with its images, so you cannot roll back`;
+  return [
+    ...riskyChanges([
+      ...(services.length > 0 ? [`${abbreviate(services)} will be stopped and removed`] : []),
+      ...(service === undefined && releases > 0 ? [history] : []),
+      ...detached.map(
+        (volume) => `${volumeText(volume)} will be kept, but the next deploy will not mount it`,
+      ),
+    ]),
+    ...deletions,
+  ];
+}
+
+function volumeText(volume: KeptVolume): string {
+  return `${mountName(volume)} (${volume.path} of ${abbreviate(volume.nodes)})`;
+}

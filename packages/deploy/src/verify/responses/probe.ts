@@ -1,0 +1,126 @@
+/** Sends requests to one node. They come from a balancer's container, as this command may run on another machine. */
+import * as v from 'valibot';
+import type { Engine } from '../../engine/engine.ts';
+import { execProgram } from '../../engine/exec-program.ts';
+import { type Environment, type FoundContainer, isLive } from '../../model/container.ts';
+import { readStatus } from '../../state/node-status.ts';
+import { probeRequest } from './probe-plan.ts';
+
+const TIMEOUT_MS = 5_000;
+/** A body that takes longer is a stream or a download, and counts as complete. */
+const BODY_MS = 500;
+const REDIRECTS_MAX = 4;
+
+/** Takes the request as JSON, and prints the status and the location, or the error, as JSON. */
+const SEND = `
+const { protocol, address, port, path, headers: { host, ...headers } } = JSON.parse(process.argv[1]);
+let isDone = false;
+const done = (result) => {
+  if (!isDone) process.stdout.write(JSON.stringify(result), () => process.exit());
+  isDone = true;
+};
+const fail = (error) => done({ error: error.code ?? error.message });
+const timeout = setTimeout(() => done({ error: 'timeout' }), ${TIMEOUT_MS});
+if (protocol === 'h2c') {
+  require('node:http2').connect('http://' + (address.includes(':') ? '[' + address + ']' : address) + ':' + port)
+    .on('error', fail).request({ ...headers, ':path': path, ':authority': host }).on('error', fail)
+    .on('response', (response) => done({ status: response[':status'], location: response.location }));
+} else {
+  require(protocol === 'https' ? 'node:https' : 'node:http')
+    .get({ host: address, port, path, headers: { host, ...headers }, rejectUnauthorized: false }).on('error', fail)
+    .on('response', (response) => {
+      const report = () => done({ status: response.statusCode, location: response.headers.location });
+      clearTimeout(timeout);
+      setTimeout(report, ${BODY_MS});
+      response.on('end', report).on('error', () => done({ error: 'truncated' })).resume();
+    });
+}`;
+
+const reply = v.pipe(
+  v.string(),
+  v.parseJson(),
+  v.union([
+    v.object({ status: v.number(), location: v.optional(v.string()) }),
+    v.object({ error: v.string() }),
+  ]),
+);
+const backendStatus = v.object({ port: v.number() });
+
+/** Where and how the app of a node is reached. */
+export interface ProbeTarget {
+  readonly address: string;
+  readonly port: number;
+  /** The variables of its container. */
+  readonly env: Environment;
+}
+
+export interface ProbeResult {
+  /** A 5xx status, or no complete response. */
+  readonly isError: boolean;
+  /** Such as `GET http://shop.example.com/login: 500`. */
+  readonly text: string;
+}
+
+/** Undefined for a node that does not run, or has no port. */
+export async function probeTarget(engine: Engine, node: FoundContainer): Promise<ProbeTarget | undefined> {
+  const status = isLive(node) ? await readStatus(engine, node) : undefined;
+  const address = status?.members.find(({ name }) => name === status.node)?.address;
+  const role = v.safeParse(backendStatus, status?.roleStatus);
+  if (address === undefined || !role.success) return undefined;
+  const creation = await engine.creation(node.id);
+  return creation && { address, port: role.output.port, env: creation.env };
+}
+
+/**
+ * Requests a URL, and follows redirects within its host: one to HTTPS or to a login page says nothing about the app.
+ *
+ * @returns undefined when the balancer's container could not send the request
+ */
+export async function probe(
+  engine: Engine,
+  balancer: FoundContainer,
+  target: ProbeTarget,
+  url: URL,
+  redirects = 0,
+): Promise<ProbeResult | undefined> {
+  const response = await sendRequest(engine, balancer, target, url);
+  if (!response) return undefined;
+  if ('error' in response) return { isError: true, text: `GET ${url}: no response (${response.error})` };
+  const { status, next } = response;
+  if (next?.hostname === url.hostname && redirects < REDIRECTS_MAX) {
+    return await probe(engine, balancer, target, next, redirects + 1);
+  }
+  return { isError: status >= 500, text: `GET ${url}: ${status}` };
+}
+
+/** Sends one request. `next` is the target of a redirect. @returns undefined as `probe` does */
+export async function sendRequest(
+  engine: Engine,
+  balancer: FoundContainer,
+  target: ProbeTarget,
+  url: URL,
+): Promise<{ error: string } | { status: number; next: URL | undefined } | undefined> {
+  const result = await execProgram(engine, balancer.id, 'node', ['-e', SEND, requestFor(url, target)]);
+  const parsed = v.safeParse(reply, result?.stdout);
+  if (!parsed.success) return undefined;
+  if ('error' in parsed.output) return parsed.output;
+  const { status, location = '' } = parsed.output;
+  const isRedirect = status >= 300 && status < 400 && location !== '' && URL.canParse(location, url.href);
+  return { status, next: isRedirect ? new URL(location, url) : undefined };
+}
+
+function requestFor(url: URL, { address, port, env }: ProbeTarget): string {
+  const { host, path } = probeRequest(url, env);
+  const isHttps = url.protocol === 'https:';
+  const headers = {
+    host,
+    accept: '*/*',
+    'user-agent': 'rollcall-probe',
+    'x-forwarded-for': '127.0.0.1',
+    'x-forwarded-host': url.host,
+    'x-forwarded-port': url.port || (isHttps ? '443' : '80'),
+    'x-forwarded-proto': isHttps ? 'https' : 'http',
+  };
+  const protocol = env['ROLLCALL_APP_PROTOCOL']?.trim().toLowerCase();
+  return JSON.stringify({ protocol, address, port, path, headers });
+}
