@@ -1,4 +1,3 @@
-/** How the images of an app file reach a server. The images are tiny, and no container runs. */
 import assert from 'node:assert';
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';

@@ -2,7 +2,7 @@ import { Project } from '@rollcall/app-file';
 import { containerLabels } from '@rollcall/deploy';
 import { engineContainer } from '@rollcall/deploy/testing';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import * as executor from '../../../deploy/src/execute/run-steps.ts';
+import * as executor from '../../../deploy/src/app/execute.ts';
 import { runUnlocked } from './test-host.ts';
 
 const read = vi.fn(async () => ({ document: { name: 'shop', services: { web: {}, redis: {} } } }));

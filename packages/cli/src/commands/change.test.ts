@@ -3,7 +3,7 @@ import { containerLabels, type Engine, type Spec } from '@rollcall/deploy';
 import { engineContainer } from '@rollcall/deploy/testing';
 import { VERSION } from '@rollcall/drivers';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import * as executor from '../../../deploy/src/execute/run-steps.ts';
+import * as executor from '../../../deploy/src/app/execute.ts';
 import { runUnlocked } from './test-host.ts';
 
 beforeEach(() => {

@@ -2,8 +2,8 @@ import { Project } from '@rollcall/app-file';
 import { type ContainerLife, containerLabels, type Engine, type Spec } from '@rollcall/deploy';
 import { engineContainer, plainContainer } from '@rollcall/deploy/testing';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import * as executor from '../../../deploy/src/app/execute.ts';
 import * as polling from '../../../deploy/src/engine/poll-program.ts';
-import * as executor from '../../../deploy/src/execute/run-steps.ts';
 import { runUnlocked } from './test-host.ts';
 
 beforeEach(() => void vi.spyOn(Project, 'find').mockResolvedValue(undefined));
