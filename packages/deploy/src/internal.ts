@@ -2,6 +2,7 @@
 
 export type { ContainerFiles, FileChanges, FileCopy } from './engine/container-files.ts';
 export { readRestoreTests, recordRestores } from './features/backups/records.ts';
+export { publicHttpPort } from './model/service-names.ts';
 export { readWithMarkers } from './state/markers.ts';
 export type { RestoreTest } from './state/overview/overview.ts';
 export { readyTimeoutFor } from './verify/readiness/timeouts.ts';

@@ -10,7 +10,8 @@ import { recordedProgress } from '@rollcall/deploy/testing';
 import { connect, connectTo } from '@rollcall/drivers';
 import { dockerTool, RemoteServer, Stage } from '@rollcall/testkit';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import type { ImageSession, ImageSource } from '../../../packages/app-file/src/images/images.ts';
+import type { ImageSource } from '../../../packages/app-file/src/file/app.ts';
+import type { ImageSession } from '../../../packages/app-file/src/images/images.ts';
 import { LOGIN, startRegistry } from './registry.ts';
 
 const FOREIGN = process.arch === 'arm64' ? 'amd64' : 'arm64';

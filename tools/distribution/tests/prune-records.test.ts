@@ -43,7 +43,9 @@ test('the lock, the record and the stopped writers survive it', async () => {
   );
   await terminal.run(`docker wait ${name}-web-before-deploy`);
   await prune();
-  await terminal.run(`docker network rm ${name}_back`);
+  await terminal.run(
+    `docker network disconnect ${name}_back ${name}-monitor1 && docker network rm ${name}_back`,
+  );
   expect(await app.rollcall('ps')).toContain('a restore has not finished');
 
   expect(await app.rollcall('restore --resume --ready-limit 200')).toMatch(

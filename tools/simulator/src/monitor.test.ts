@@ -66,7 +66,7 @@ it('only a change of the release is announced, and none replaces the monitor', a
     await simulation.run({ line });
   expect(requests.flatMap(({ event }) => event?.text ?? [])).toEqual([
     'The deploy of web finished. The app runs release 2.',
-    'The deploy of web was rolled back: the new nodes responded with errors. The app runs release 2.',
+    'The deploy of web was rolled back: the new nodes responded with errors. A migration ran, and was not reverted. The app runs release 2.',
     'The rollback of web finished. The app runs release 1.',
   ]);
   expect(simulation.host.get('shop-monitor1').id).toBe(id);

@@ -22,6 +22,8 @@ export interface Step {
   readonly line: string;
   readonly fault?: Fault | undefined;
   readonly delayMs?: number;
+  /** Ctrl-C */
+  readonly signal?: AbortSignal;
   /** Runs before each engine call. */
   readonly onCall?: (name: string, index: number) => void;
 }
@@ -161,7 +163,7 @@ export class Simulation {
     };
     outcome.code = await new Promise<string>((exit, abort) => {
       const engine = memoryEngine(this.host, nodes, this.#link(step, outcome, { clock, nodes, exit, abort }));
-      const { signal } = new AbortController();
+      const { signal = new AbortController().signal } = step;
       const host = { clock, signal, stderr, stdout: { write }, connect: async () => engine };
       runLine(line, file, host).then(exit, abort);
     });

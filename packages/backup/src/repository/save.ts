@@ -97,7 +97,7 @@ async function* notEmpty(dump: Chunks): Chunks {
   if (length === 0) throw new BackupError('DUMP_FAILED', 'the command wrote nothing to stdout');
 }
 
-export async function saveFiles(target: Target, files: Files): Promise<Saved> {
+export async function saveFiles(target: Target, files: Files, isRepeated = false): Promise<Saved> {
   const { restic, args, lockWaitMs } = target;
   const excludes = files.excluded.map((path) => `--exclude=${path.replace(/[\\*?[]/g, '\\$&')}`);
   const command = ['backup', ...args, '--no-scan', ...excludes, ...files.names];
@@ -107,7 +107,12 @@ export async function saveFiles(target: Target, files: Files): Promise<Saved> {
     if (!(error instanceof ResticError) || error.code !== 'INCOMPLETE') throw error;
     // restic has saved the readable files, which may be the last copy from a failing disk.
     const { id } = summaryOf(error.stdout);
-    if (await withdraw(target, id)) throw error;
+    if (await withdraw(target, id)) {
+      // After a repair of the index, restic reports each file that it has saved again as an error.
+      if (!isRepeated && error.message.includes('storing the file again'))
+        return await saveFiles(target, files, true);
+      throw error;
+    }
     const advice = `The incomplete snapshot is still listed. Remove it with \`restic forget ${id.slice(0, 8)}\`.`;
     throw new BackupError('INCOMPLETE', `${error.detail}\n${advice}`);
   }

@@ -59,7 +59,7 @@ function tableFor(statement: string): string {
 }
 
 /** Passes each line of SQL to `rewrite`, together with the lines over which its quoted text continues. */
-export async function* rewriteStatements(
+async function* rewriteStatements(
   dump: AsyncIterable<Buffer>,
   rewrite: (statement: string) => string,
 ): AsyncGenerator<Buffer> {

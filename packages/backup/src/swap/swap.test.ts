@@ -86,7 +86,7 @@ test.for([
   ['a swap that is killed can be reverted', apply, 'killed', revert],
   ['a swap that fails reverts itself', apply, 'error', undefined],
   ['a reversal that is killed continues', revert, 'killed', revert],
-] as const)('at every file operation, %s', { timeout: 120_000 }, async ([, first, fault, next]) => {
+] as const)('at every file operation, %s', async ([, first, fault, next]) => {
   const { swap, shell, list, old, fresh } = fixture();
   let index = 0;
   for (; ; index++) {

@@ -22,7 +22,7 @@ export function recordingHost(overrides: Partial<Host> = {}): Host & { text(): s
 /** Runs a command without its lock, by default on an empty engine. @returns its output */
 export async function runUnlocked(line: string, overrides: Partial<Engine> = {}): Promise<string> {
   const nothing = async () => undefined;
-  const volumes: Partial<Engine['volumes']> = { readFiles: async () => new Map() };
+  const volumes: Partial<Engine['volumes']> = { readFiles: async () => new Map(), list: async () => [] };
   const engine = {
     containers: async () => [],
     network: nothing,

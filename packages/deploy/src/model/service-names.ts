@@ -13,6 +13,11 @@ export function servesNames(env: Environment): boolean {
   return env['ROLLCALL_SERVICE_NAMES']?.trim().toLowerCase() === 'on';
 }
 
+/** Where a balancer's container receives HTTP from outside. Port 80 may be for calls by name. */
+export function publicHttpPort(env: Environment): number {
+  return servesNames(env) ? 7880 : 80;
+}
+
 export function withoutLinks({
   serviceNames: _names,
   initialServiceNames: _initial,

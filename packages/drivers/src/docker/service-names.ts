@@ -8,11 +8,12 @@ import {
   type Spec,
   servesNames,
 } from '@rollcall/deploy';
+import { publicHttpPort } from '@rollcall/deploy/internal';
 import { endpointOptions } from './endpoints.ts';
 
 /** The balancer's port for public HTTP. If it serves calls by name, port 80 is for those and must not be published. */
 export function publicWebPort(env: Environment): string {
-  return servesNames(env) ? '7880/tcp' : '80/tcp';
+  return `${publicHttpPort(env)}/tcp`;
 }
 
 /** @param ports the container's published ports, such as `443/tcp` */

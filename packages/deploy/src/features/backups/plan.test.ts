@@ -85,3 +85,27 @@ it("joins the networks of the service whose namespace the database shares, witho
   });
   expect(backup?.spec.extras?.networks).toEqual([{ network: 'rollcall' }, { network: 'back' }]);
 });
+
+it.each([
+  [29, undefined, ['back up']],
+  [30, undefined, ['skip']],
+  [3600, true, ['back up']],
+  [1, false, []],
+])('before a migration, with a last backup of %i s and the key %s: %j', (seconds, backsUpFirst, actions) => {
+  const desired = {
+    whole: 'deploy',
+    workloads: app({ web: { beforeDeploy: ['migrate'] } }),
+    backsUpFirst,
+  } as const;
+  const { changes } = planFor(running(app()), desired, { backupSeconds: new Map([['db', seconds]]) });
+  expect(changes.map(({ action }) => action)).toEqual([...actions, 'run', 'replace']);
+});
+
+it("mounts a database's other volumes despite SELinux, but not its data or its socket", () => {
+  const paths = ['/var/lib/postgresql/data', '/var/run/postgresql', '/exports'];
+  const [, , backup] = app({
+    db: { volumes: Object.fromEntries(paths.map((path, at) => [path, `v${at}:${path}`])) },
+  });
+  expect(Object.keys(backup?.spec.volumes ?? {})).toEqual(['/rollcall/files/exports', '/rollcall/state']);
+  expect(backup?.spec.extras?.securityOptions).toEqual(['label=disable']);
+});

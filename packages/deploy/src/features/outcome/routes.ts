@@ -4,6 +4,7 @@ import { INTERNAL_ROUTE } from '@rollcall/membership';
 import type { FoundContainer } from '../../model/container.ts';
 import { isPlaceholder, liveBalancers } from '../../model/container.ts';
 import { CLUSTER_LABEL, specInLabels } from '../../model/labels.ts';
+import { publicHttpPort } from '../../model/service-names.ts';
 import { routesVariable } from '../../model/service-variables.ts';
 import type { Cluster } from '../../state/cluster.ts';
 import { serviceContainers } from '../../state/workload.ts';
@@ -80,7 +81,7 @@ async function visit(entrance: Entrance, balancer: FoundContainer, cluster: Clus
     const isHttps = url.protocol === 'https:';
     const own = {
       address: '127.0.0.1',
-      port: isHttps ? 443 : 80,
+      port: isHttps ? 443 : publicHttpPort(balancer.spec?.env ?? {}),
       env: isHttps ? { ROLLCALL_APP_PROTOCOL: 'https' } : {},
     };
     const response = await sendRequest(cluster.engine, balancer, direct ?? own, url);

@@ -67,14 +67,18 @@ export async function guardUnmountedData(
       locations: now.locations.filter(({ path }) => !moved.some((each) => each.path === path)),
     };
   };
-  const getsVolume = ({ service }: FoundContainer) =>
+  const getsVolume = ({ service, mounts }: FoundContainer) =>
     desired.workloads?.some(
-      (each) => each.service === service && Object.keys(dataVolumes(each.spec)).length > 0,
+      (each) =>
+        each.service === service &&
+        Object.keys(dataVolumes(each.spec)).some((path) => !mounts.some((old) => old.path === path)),
     );
   const risks = [
     ...results.flatMap(({ container, result }) =>
       result instanceof CliError
-        ? riskyChanges([`${container.node} may have data outside its volumes: ${result.message}`])
+        ? riskyChanges([`${container.node} may have data outside its volumes: ${result.message}`]).map(
+            (risk) => ({ ...risk, ...(getsVolume(container) && { needsConsent: true as const }) }),
+          )
         : [],
     ),
     ...(await lossRisks(examined.map(withoutMoved), desired, files)),

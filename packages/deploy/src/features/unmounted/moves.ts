@@ -200,9 +200,15 @@ async function resumeUnlessMoved(
   moves: readonly Move[],
   context: StepContext,
 ): Promise<void> {
-  const mounted = serviceContainers(await context.read())
-    .filter(isLive)
-    .flatMap(({ mounts }) => mounts.map(({ source }) => source));
+  const successors = serviceContainers(await context.read()).filter(({ mounts }) =>
+    mounts.some(({ source }) => moves.some((move) => move.source === source)),
+  );
+  // The next deploy would start these on what is then an outdated copy.
+  await all(
+    successors.filter(({ state }) => state === 'created'),
+    ({ id }) => context.engine.remove(id),
+  );
+  const mounted = successors.filter(isLive).flatMap(({ mounts }) => mounts.map(({ source }) => source));
   const left = containers.filter(
     ({ service }) => !moves.some((move) => move.service === service && mounted.includes(move.source)),
   );

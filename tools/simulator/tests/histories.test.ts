@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { APPS, FLAWS } from './apps.ts';
-import { Explorer } from './explorer.ts';
-import { FAULTS, Simulation } from './simulation.ts';
+import { APPS, FLAWS } from '../src/apps.ts';
+import { Explorer } from '../src/explorer.ts';
+import { FAULTS, Simulation } from '../src/simulation.ts';
 
 /** The commands that get each kind of fault at each engine call. */
 const EVERY_FAULT: Record<keyof typeof APPS, readonly string[]> = {
