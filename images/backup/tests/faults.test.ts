@@ -129,7 +129,7 @@ it('deletes a cache that has grown too large', async () => {
   const node = await start('cached');
   await node.shell(`cd ${STATE_DIRECTORY}; mkdir cache; truncate --size 300M cache/index`);
   await node.backUp();
-  expect(await node.container.list(STATE_DIRECTORY)).toEqual(['lineage.json']);
+  expect(await node.container.list(STATE_DIRECTORY)).toEqual(['lineage.json', 'record.json']);
 });
 
 it.each([REPOSITORY_DIRECTORY, '/tmp'])('reports that %s is full', async (path) => {

@@ -319,11 +319,14 @@ export class DockerImageStore implements ImageStore {
     try {
       return await response;
     } catch (error) {
-      if (ignored.includes(statusOf(error) ?? 0)) return undefined;
+      if (ignored.includes(JUST_REMOVED.test(String(error)) ? 404 : (statusOf(error) ?? 0))) return undefined;
       throw engineError(this.host, what, error);
     }
   }
 }
+
+/** The engine reports an image that another client is removing with status 500: https://github.com/docker/compose/issues/9763 */
+const JUST_REMOVED = /unrecognized image ID|layer does not exist/;
 
 /** A colon before the last slash belongs to a registry's port. */
 function splitName(name: string): { repo: string; tag: string } {

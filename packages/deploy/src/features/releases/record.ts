@@ -113,7 +113,7 @@ export class NextRelease {
     const release = isCurrent
       ? current
       : await record(cluster, this.#history, this.#number, provenance, targets);
-    if (pendingRelease(cluster) !== undefined) await clearPending(cluster);
+    await clearPending(cluster);
     await pinReleases(cluster, this.#history, this.#progress);
     if (!isCurrent) await this.#history.pruneImages(containers.flatMap(({ spec }) => spec?.image ?? []));
     const mounted = copiesOf(containers);
