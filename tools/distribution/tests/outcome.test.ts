@@ -74,6 +74,8 @@ test('an upgrade that strands the old image is backed up first, and reported as 
   expect(output).toMatch(/is not serving correctly: GET http:\/\/localhost\/: .*\nexit 1\n$/);
   expect(output).not.toContain('The app runs');
   const [, id] = /restore web --snapshot (\w+)/.exec(output) ?? [];
-  expect(await app.restic(`dump ${id} /files/data/version`)).toBe('1\n');
   await inbox.find(/^failed deploy: .*The app is not serving correctly: check web\.$/);
+  expect(await app.rollcall(`restore web --snapshot ${id} --yes --ready-limit 200`)).toMatch(
+    /in rotation.*exit 0\n$/s,
+  );
 });

@@ -151,7 +151,13 @@ async function mysql(address: Address, directory: string, options: ProgramOption
       : [server, ...common, '--initialize-insecure'],
     serve: [
       ...[server, ...common, `--socket=${socket}`, `--pid-file=${directory}/pid`],
-      ...['--skip-networking', '--loose-mysqlx=OFF', '--event-scheduler=OFF', '--skip-log-bin'],
+      ...[
+        '--skip-networking',
+        '--loose-mysqlx=OFF',
+        '--loose-mysql-native-password=ON',
+        '--event-scheduler=OFF',
+        '--skip-log-bin',
+      ],
       ...['--performance-schema=OFF', '--innodb-flush-log-at-trx-commit=0'],
       ...plugins.map((library) => `--plugin-load-add=${library}`),
     ],
