@@ -143,7 +143,7 @@ it('docs/reference/cli.md matches the command definitions', async () => {
     .map((command) => `\`${commandName(command)}\``);
   const blocks = [
     '# CLI reference',
-    '<!-- Generated. To update it, run: npx vitest run --project unit packages/cli/src/commands/parser --update -->',
+    '<!-- Generated. To update it, run: npx vitest run --project unit packages/cli/src/parser --update -->',
     index.join('\n'),
     entryTable('Global option', globalOptions),
     'Results go to stdout. Progress, warnings and errors go to stderr. See also the [exit codes](errors.md#cli-exit-codes).',

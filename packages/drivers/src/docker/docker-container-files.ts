@@ -47,8 +47,11 @@ export class DockerContainerFiles implements ContainerFiles {
           attempts > 1 && statusOf(error) === 500 ? list(container, attempts - 1) : Promise.reject(error),
         );
     const changes = await this.#read(id, (container) => list(container, DIFF_ATTEMPTS));
+    // Without changes, the engine sends `null`, which dockerode passes on as bytes.
     return new Map(
-      changes?.filter(({ Kind }) => Kind !== DELETED).map(({ Path, Kind }) => [Path, Kind === ADDED]),
+      (Array.isArray(changes) ? changes : [])
+        .filter(({ Kind }) => Kind !== DELETED)
+        .map(({ Path, Kind }) => [Path, Kind === ADDED]),
     );
   }
 
