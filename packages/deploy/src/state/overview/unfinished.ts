@@ -41,7 +41,7 @@ export function isLeftStopped({ id, state, host }: FoundContainer, cluster: Clus
   return ['created', 'exited'].includes(state) && halfReplaced(cluster).some((each) => each.id === id);
 }
 
-export function restoreProblems({ name, all }: Cluster): Overview['problems'] {
+function restoreProblems({ name, all }: Cluster): Overview['problems'] {
   if (!all.some((each) => each.name === restoreMarker(name))) return [];
   const problem = msg`a restore has not finished; unless it is still running, run ${suggest('restore --resume')}`;
   return [{ node: name, problem }];
