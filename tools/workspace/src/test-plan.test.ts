@@ -3,10 +3,10 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
-import { DURATIONS, slowFirst } from './test-durations.js';
+import { DURATIONS, estimatedMinutes, slowFirst } from './test-durations.js';
 import { workspace } from './test-files.js';
 import { nightlyShards, planTestRuns } from './test-plan.js';
-import { CORE, EXCLUSIVE, SAFETY } from './test-tiers.js';
+import { BUDGETS, CORE, EXCLUSIVE, SAFETY } from './test-tiers.js';
 
 async function engineFiles(...args: string[]): Promise<string[]> {
   const { afterBuild } = planTestRuns(args) as { afterBuild: string[] };
@@ -30,6 +30,14 @@ it('runs each engine test either in CI or in one shard', async () => {
   expect([...(await engineFiles('--tier=ci')), ...(await engineFiles('--tier=nightly'))].sort()).toEqual(all);
   const files = new Set(all.map((line) => line.split(' ').at(-1)));
   expect([...CORE, ...SAFETY, ...nightlyShards().flat()].sort()).toEqual([...files].sort());
+});
+
+it('keeps each tier within its budget, by the recorded durations', () => {
+  expect(estimatedMinutes(CORE)).toBeLessThanOrEqual(BUDGETS.core);
+  expect(estimatedMinutes([...CORE, ...SAFETY])).toBeLessThanOrEqual(BUDGETS.ci);
+  // A file that exceeds the budget by itself gets its own shard.
+  const shared = nightlyShards().filter(({ length }) => length > 1);
+  expect(Math.max(...shared.map(estimatedMinutes))).toBeLessThanOrEqual(BUDGETS.shard);
 });
 
 it('runs the unit tests in every tier but the nightly one', () => {

@@ -41,7 +41,7 @@ export const EXCLUSIVE = testFiles({
 export const WORKERS = 3;
 
 /** The minutes that the engine tests may take on two cores. The build and the unit tests come on top. */
-export const BUDGETS = { shard: 25 };
+export const BUDGETS = { core: 8, ci: 22, shard: 25 };
 
 /** @param {Record<string, string[]>} namesByProject */
 function testFiles(namesByProject) {
