@@ -1,5 +1,5 @@
-import { only, until, withFile, withPackages } from '@rollcall/testkit';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { only, threeFreePorts, until, withFile, withPackages } from '@rollcall/testkit';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { openSmallApp, type SmallApp } from './small-app.ts';
 
 const HOST = 'shop.example.test';
@@ -69,4 +69,22 @@ test('a renamed app does not take its host without its data', async () => {
   );
   expect(output).toContain(`data: { name: ${app.name}_data }`);
   expect(output).toMatch(/need confirmation.*exit 1\n$/s);
+});
+
+test('over HTTPS, a route for any host does not hide a redirect to a host without a certificate', async () => {
+  const secure = await openSmallApp('secure');
+  onTestFinished(() => secure.close());
+  const [https] = await threeFreePorts();
+  const deployWith = async (set: object) => {
+    const web = { image: secure.image, 'x-rollcall': { route: ['shop.localhost', '/'], set } };
+    await secure.write({ services: { web } }, { https: Number(https) });
+    return await secure.rollcall('deploy --watch 1 --ready-limit 200');
+  };
+  expect(await deployWith({})).toMatch(/exit 0\n$/);
+  await until('the redirect to HTTPS', () => secure.get('/', 'shop.localhost'), {
+    accept: (seen) => seen !== 'home',
+  });
+  expect(await deployWith({ 'redirect-host': 'www' })).toMatch(
+    /-> https:\/\/www\.shop\.localhost\S+ no route has that host.*exit 1\n$/s,
+  );
 });

@@ -81,3 +81,17 @@ test('new volumes receive the files before the migration, also after a failed at
   expect(await deploy('', VOLUMES)).toMatch(/exit 0\n$/);
   expect(await app.get(encodeURI(PHOTO))).toBe('photo');
 });
+
+test('files that an earlier runtime has sent to a temporary home are marked, and the advice keeps them', async () => {
+  const volumes = [...VOLUMES, 'state:/home/app/.state'];
+  const web = { image: app.image, read_only: true, volumes, 'x-rollcall': { route: '/' } };
+  await app.write({ services: { web }, volumes: { 'web-app-data': {}, 'web-app-media': {}, state: {} } });
+  expect(await app.rollcall('deploy --watch 0 --ready-limit 200 --yes')).toMatch(/exit 0\n$/);
+  expect(await app.rollcall('restart web --dry-run')).not.toContain('loses');
+
+  await inWeb('cd /run/rollcall; rm -f home/.state; mkdir -p home/.state; echo rows > home/.state/db');
+  const output = await app.rollcall('restart web');
+  expect(output).toMatch(/loses the files in \/run\/rollcall\/home\/\.state.*exit 1\n$/s);
+  await app.terminal.run(/docker exec .*/.exec(output)?.[0] ?? 'false');
+  expect(await inWeb('cat /home/app/.state/db')).toBe('rows\n');
+});

@@ -1,6 +1,7 @@
 /** Requests an app's routes as a visitor would: through its balancer, and following redirects. */
 
 import { INTERNAL_ROUTE } from '@rollcall/membership';
+import { parseSettings } from '@rollcall/service-settings';
 import type { FoundContainer } from '../../model/container.ts';
 import { isPlaceholder, liveBalancers } from '../../model/container.ts';
 import { CLUSTER_LABEL, specInLabels } from '../../model/labels.ts';
@@ -42,7 +43,7 @@ export function entrancesOf(cluster: Cluster): Entrance[] {
       return [];
     if (role === 'backend') {
       const env = { ...spec.env, ...(spec.routes && { [routesVariable.name]: spec.routes.join() }) };
-      const redirectsHost = /redirect-host/.test(spec.env['ROLLCALL_SET'] ?? '');
+      const redirectsHost = 'redirect-host' in parseSettings(spec.env['ROLLCALL_SET'] ?? '').values;
       return probedUrls(env, ROUTES_MAX).map((url) => ({ service, url, redirectsHost }));
     }
     const url = `http://${service}/`;
@@ -58,15 +59,24 @@ export function entrancesOf(cluster: Cluster): Entrance[] {
 /** Omits those about which a request shows nothing. */
 export async function visitAll(entrances: readonly Entrance[], cluster: Cluster): Promise<Visit[]> {
   const balancer = liveBalancers(cluster.containers).find(({ state }) => state === 'running');
+  const hosts = new Set(entrancesOf(cluster).map(({ url }) => url.hostname));
   const visits: Visit[] = [];
   for (let at = 0; balancer && at < entrances.length; at += AT_ONCE)
     visits.push(
-      ...(await all(entrances.slice(at, at + AT_ONCE), (each) => visit(each, balancer, cluster))).flat(),
+      ...(
+        await all(entrances.slice(at, at + AT_ONCE), (each) => visit(each, hosts, balancer, cluster))
+      ).flat(),
     );
   return visits;
 }
 
-async function visit(entrance: Entrance, balancer: FoundContainer, cluster: Cluster): Promise<Visit[]> {
+/** @param hosts those that have a route, with `localhost` for any host */
+async function visit(
+  entrance: Entrance,
+  hosts: ReadonlySet<string>,
+  balancer: FoundContainer,
+  cluster: Cluster,
+): Promise<Visit[]> {
   const { url: first, direct } = entrance;
   let url = first;
   const result = (outcome: Visit['outcome'], what: string | number) => [
@@ -86,10 +96,12 @@ async function visit(entrance: Entrance, balancer: FoundContainer, cluster: Clus
     };
     const response = await sendRequest(cluster.engine, balancer, direct ?? own, url);
     if (!response) return [];
-    const isStray = !entrancesOf(cluster).some((each) =>
-      [url.hostname, 'localhost'].includes(each.url.hostname),
-    );
-    if (isStray && ('error' in response || response.status >= 404))
+    // A route for any host takes the request, but provides no certificate.
+    const isUnserved =
+      'error' in response
+        ? isHttps || !hosts.has('localhost')
+        : response.status >= 404 && !hosts.has('localhost');
+    if (isUnserved && !hosts.has(url.hostname))
       return result(entrance.redirectsHost ? 'failed' : 'rejected', 'no route has that host');
     // A balancer closes a connection that lacks the PROXY protocol, or for which it has no certificate yet.
     if ('error' in response)

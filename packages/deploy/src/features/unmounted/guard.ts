@@ -6,19 +6,17 @@ import type { Step } from '../../execute/steps.ts';
 import { call } from '../../execute/steps.ts';
 import type { FoundContainer } from '../../model/container.ts';
 import { CliError, isRecoverable } from '../../model/errors.ts';
-import { riskyChanges } from '../../model/risk.ts';
 import type { DesiredApp } from '../../plan/desired.ts';
 import type { Around, CheckedPlan, Plan } from '../../plan/planning.ts';
 import type { Placement } from '../../plan/scheduler.ts';
 import type { Cluster } from '../../state/cluster.ts';
 import type { DeployContext } from '../../state/context.ts';
 import { all } from '../../support/async.ts';
-import { dataVolumes } from '../backups/spec.ts';
 import type { Examined } from './examine.ts';
 import { examine } from './examine.ts';
 import { keepCopy } from './keep.ts';
 import { aroundMoves, findMoves, movedLocations, withMovedVolumes } from './moves.ts';
-import { bypassedVolumeRisks, lossRisks, relocationRisks } from './risks.ts';
+import { bypassedVolumeRisks, lossRisks, relocationRisks, unreadRisks } from './risks.ts';
 
 /** A command plans again after it has shipped its images, from the same snapshot. */
 const examinations = new WeakMap<Cluster['all'], Map<string, Promise<Examined | CliError | undefined>>>();
@@ -67,30 +65,12 @@ export async function guardUnmountedData(
       locations: now.locations.filter(({ path }) => !moved.some((each) => each.path === path)),
     };
   };
-  const getsVolume = ({ service, mounts }: FoundContainer) =>
-    desired.workloads?.some(
-      (each) =>
-        each.service === service &&
-        Object.keys(dataVolumes(each.spec)).some((path) => !mounts.some((old) => old.path === path)),
-    );
   const risks = [
     ...results.flatMap(({ container, result }) =>
-      result instanceof CliError
-        ? riskyChanges([`${container.node} may have data outside its volumes: ${result.message}`]).map(
-            (risk) => ({ ...risk, ...(getsVolume(container) && { needsConsent: true as const }) }),
-          )
-        : [],
+      !result || result instanceof CliError ? unreadRisks(container, result, desired) : [],
     ),
     ...(await lossRisks(examined.map(withoutMoved), desired, files)),
     ...moves.flatMap(relocationRisks),
-    ...riskyChanges(
-      results
-        .filter(({ container, result }) => !result && getsVolume(container))
-        .map(
-          ({ container: { node } }) =>
-            `the files of ${node} do not move to its new volume, because there is no connection to its host`,
-        ),
-    ),
     ...(
       await all(
         removed.filter(({ spec }) => spec?.readOnly),

@@ -5,6 +5,7 @@ import type { ContainerFiles } from '../../engine/container-files.ts';
 import type { Engine } from '../../engine/engine.ts';
 import { execProgram } from '../../engine/exec-program.ts';
 import type { FoundContainer, Spec } from '../../model/container.ts';
+import type { CliError } from '../../model/errors.ts';
 import { shortId } from '../../model/kept-name.ts';
 import type { Risk } from '../../model/risk.ts';
 import { riskyChanges } from '../../model/risk.ts';
@@ -62,11 +63,34 @@ export function relocationRisks(move: Move): Risk[] {
     .flatMap((each) => movedLocations(move, each))
     .filter(({ path, isLoose }) => isLoose && !isWithin(path, move.path));
   const paths = abbreviate([...new Set(loose.map(({ path }) => printablePath(path)))]);
-  return riskyChanges(
-    paths
-      ? [`${paths} moves to ${move.path}, where the new release of ${move.service} must look for it`]
-      : [],
-  );
+  if (!paths) return [];
+  return [
+    {
+      kind: 'change',
+      text: `${paths} moves to ${move.path}, where the new release of ${move.service} must look for it`,
+      advice: [
+        "Rollcall cannot check that. Confirm this step if you have changed the path in the app's settings.",
+      ],
+    },
+  ];
+}
+
+/** For a container whose files could not be listed. @param error undefined if its host has no connection */
+export function unreadRisks(
+  { node, service, mounts }: FoundContainer,
+  error: CliError | undefined,
+  { workloads = [] }: DesiredApp,
+): Risk[] {
+  const getsVolume = workloads
+    .filter((each) => each.service === service)
+    .flatMap(({ spec }) => Object.keys(dataVolumes(spec)))
+    .some((path) => !mounts.some((old) => old.path === path));
+  if (error) {
+    const text = `${node} may have data outside its volumes: ${error.message}`;
+    return [{ kind: 'change', text, ...(getsVolume && { needsConsent: true }) }];
+  }
+  const text = `the files of ${node} do not move to its new volume, because there is no connection to its host`;
+  return riskyChanges(getsVolume ? [text] : []);
 }
 
 function locationText({ kind, path, isLoose }: Location): string {
@@ -97,22 +121,22 @@ function adviceFor(
     .filter(({ isLoose }) => isLoose)
     .map(
       (each) =>
-        `Also configure the app to use ${printablePath(posix.join(volumePathFor(each), posix.basename(each.path)))}.`,
+        `Also configure the app to use ${printablePath(posix.join(volumePathFor(each), posix.basename(each.path)))}, and confirm that move in the next deploy.`,
     );
   if (!spec?.isFromFile)
     return [
       ...notes,
-      `To keep it, deploy with ${mounts.map((each) => `-v ${each}`).join(' ')}.`,
+      `To keep using the data, deploy with ${mounts.map((each) => `-v ${each}`).join(' ')}.`,
       ...relocations,
     ];
   const disposable = `${isPlain ? 'plain: true, ' : ''}disposable: [${free.map(({ path }) => printablePath(path)).join(', ')}]`;
   return [
     ...notes,
-    'To keep it, add these lines to the Compose file. The deploy then moves the data into the new volumes.',
+    'To keep using the data, add these lines to the Compose file. The deploy then moves the data into the new volumes.',
     ...['  services:', `    ${service}:`, '      volumes:', ...mounts.map((each) => `        - ${each}`)],
     ...['  volumes:', ...paths.map((path) => `    ${nameOf(path)}:`)],
     ...relocations,
-    `If you do not need it, add this to ${service}: x-rollcall: { ${disposable} }`,
+    `If you do not need it, set this in the x-rollcall of ${service}: { ${disposable} }`,
   ];
 }
 
