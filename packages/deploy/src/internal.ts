@@ -1,6 +1,8 @@
 /** For Rollcall's own packages. These names may change in any version. */
 
 export type { ContainerFiles, FileChanges, FileCopy } from './engine/container-files.ts';
+export { otherChange } from './execute/change.ts';
+export { ensureHelper, portHolder, removeHelpers } from './execute/helpers.ts';
 export { readRestoreTests, recordRestores } from './features/backups/records.ts';
 export { publicHttpPort } from './model/service-names.ts';
 export { readWithMarkers } from './state/markers.ts';

@@ -1,16 +1,10 @@
-/** Starts and removes the port holders and the name holders of a cluster. */
+/** Decides which port holders and name holders of a cluster start, and which are removed. */
 
 import { type DesiredContainer, type FoundContainer, type HostPort, portsOf } from '../model/container.ts';
 import type { EngineContainer } from '../model/engine-container.ts';
 import { CliError } from '../model/errors.ts';
 import { lendsPorts } from '../model/gateway.ts';
-import {
-  type DesiredName,
-  type NameHolder,
-  nameHolders,
-  supportsNameHolders,
-  tooOldForNames,
-} from '../model/name-holders.ts';
+import { nameHolders, supportsNameHolders, tooOldForNames } from '../model/name-holders.ts';
 import { STAND_IN } from '../model/names.ts';
 import { newestBalancer } from '../model/nodes.ts';
 import { addressOf, type PortHolder, portHolders } from '../model/port-holders.ts';
@@ -19,8 +13,8 @@ import type { DeployContext } from '../state/context.ts';
 import { all } from '../support/async.ts';
 import { msg, suggest } from '../support/message.ts';
 import { sharedAddresses } from './gateway/read.ts';
+import { ensureHelper, portHolder, removeHelpers } from './helpers.ts';
 import { exclusively } from './server-lock.ts';
-import { startPortHolder } from './start-holder.ts';
 
 type Context = Pick<DeployContext, 'name' | 'engine' | 'read' | 'lockServer'>;
 
@@ -42,7 +36,7 @@ export function planHolders(
 
 /** Makes the ports of a balancer available to it. @throws CliError `PORT_TAKEN` */
 export async function openPorts(id: string, context: Context): Promise<void> {
-  const { name, engine } = context;
+  const { name } = context;
   const cluster = await context.read();
   const balancer = cluster.containers.find((each) => each.id === id);
   if (!balancer?.spec) return;
@@ -53,8 +47,10 @@ export async function openPorts(id: string, context: Context): Promise<void> {
     portHolders(name, cluster.all),
     cluster.all,
   );
-  await all(remove, (holder) => engine.remove(holder.id));
-  await all(create, (port) => startPortHolder(port, { node, role, spec, imageId }, context));
+  await removeHelpers(remove, context);
+  await all(create, (port) =>
+    ensureHelper(portHolder(port, { node, role, spec, imageId }), undefined, context),
+  );
 }
 
 /** Removes the holders whose ports no balancer has any more. */
@@ -69,13 +65,12 @@ export async function removeUnusedHolders(context: Context): Promise<void> {
 export async function removeAllHolders(context: Context): Promise<void> {
   const cluster = await context.read();
   await removePortHolders(portHolders(cluster.name, cluster.all), { ...context, ...cluster });
-  await all(nameHolders(cluster), ({ id }) => context.engine.remove(id));
+  await removeHelpers(nameHolders(cluster), context);
 }
 
 /** Keeps those that a gateway uses. Without the lock, it could miss one that another app has just added. */
 async function removePortHolders(holders: readonly PortHolder[], context: Context & Cluster): Promise<void> {
-  const remove = async (cluster: Cluster) =>
-    all(await unshared(holders, cluster), ({ id }) => cluster.engine.remove(id));
+  const remove = async (cluster: Cluster) => removeHelpers(await unshared(holders, cluster), cluster);
   await (holders.length > 0 && lendsPorts(context) ? exclusively(context, remove) : remove(context));
 }
 
@@ -95,19 +90,4 @@ export async function holderModel({ engine, read }: Context): Promise<DesiredCon
   const image = await engine.finishedImage(imageId);
   if (image && !supportsNameHolders(image.config.Labels)) throw tooOldForNames(spec.image);
   return { node, role, spec, imageId };
-}
-
-/** @param running a holder that only lacks some of the networks */
-export async function holdName(
-  name: DesiredName,
-  running: NameHolder | undefined,
-  context: Context,
-): Promise<void> {
-  const { engine } = context;
-  const id = running?.id ?? (await engine.createNameHolder(context.name, name, await holderModel(context)));
-  const missing = name.endpoints.filter(({ network }, index) =>
-    running ? !running.networks.includes(network) : index > 0,
-  );
-  for (const endpoint of missing) await engine.connect(endpoint.network, id, endpoint);
-  await engine.start(id);
 }

@@ -45,6 +45,10 @@ export function gatewayLabels({ site: { owner, address, port }, app }: GatewayPa
   return { [SITE_LABEL]: JSON.stringify({ owner, address, port }), ...(app && { [LINK_LABEL]: app }) };
 }
 
+export function isGatewayPart(labels: EngineContainer['labels']): boolean {
+  return SITE_LABEL in labels;
+}
+
 export function findGateways(all: readonly EngineContainer[]): FoundGateway[] {
   return [...new Set(all.flatMap(({ labels }) => labels[SITE_LABEL] ?? []))].flatMap((label) => {
     const site = v.safeParse(siteLabel, label);

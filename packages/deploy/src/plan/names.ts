@@ -1,7 +1,8 @@
 /** Plans the name holders of an app's services. */
 
 import { otherChange, type ServiceChange } from '../execute/change.ts';
-import { holdName } from '../execute/holders.ts';
+import { ensureHelper, nameHolder, removeHelpers } from '../execute/helpers.ts';
+import { holderModel } from '../execute/holders.ts';
 import { call, type Step } from '../execute/steps.ts';
 import { isLive } from '../model/container.ts';
 import { addressingOf, type DesiredName, desiredName, type NameHolder } from '../model/name-holders.ts';
@@ -117,12 +118,13 @@ export class NamePlan {
     if (changes.length === 0) return [];
     const operation =
       this.#scheduler?.holdNames(changes.map(({ name }) => name)) ??
-      call('hold names', (context) =>
-        all(changes, async ({ action, name, old }) => {
-          if (old && action === 'replace') await context.engine.remove(old.id);
-          await holdName(name, action === 'connect' ? old : undefined, context);
-        }),
-      );
+      call('hold names', async (context) => {
+        const balancer = await holderModel(context);
+        await all(changes, async ({ action, name, old }) => {
+          if (old && action === 'replace') await removeHelpers([old], context);
+          await ensureHelper(nameHolder(name, balancer), action === 'connect' ? old : undefined, context);
+        });
+      });
     return [
       {
         changes: changes.flatMap(({ action, name }) => this.#line(action, name.service)),
@@ -135,7 +137,7 @@ export class NamePlan {
     if (holders.length === 0) return [];
     const operation =
       this.#scheduler?.releaseNames(holders) ??
-      call('release names', ({ engine }) => all(holders, ({ id }) => engine.remove(id)));
+      call('release names', (context) => removeHelpers(holders, context));
     return [
       { changes: holders.flatMap(({ service }) => this.#line('remove', service)), operations: [operation] },
     ];

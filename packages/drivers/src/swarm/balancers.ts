@@ -24,10 +24,12 @@ import {
   suggest,
   untilReady,
 } from '@rollcall/deploy';
+import { ensureHelper, portHolder, removeHelpers } from '@rollcall/deploy/internal';
 import type { ServiceContext, SwarmContext } from './context.ts';
 import type { SwarmState } from './engine/api.ts';
 import type { ServiceSpec } from './engine/objects.ts';
 import { labelOf } from './engine/tasks.ts';
+import { ensureHelperServices } from './helpers.ts';
 import type { NodeImage } from './image-delivery.ts';
 import { linkProblem } from './links.ts';
 import { memberLabel } from './model.ts';
@@ -172,11 +174,9 @@ async function openPorts(
     const current = findService(before, name, portService(port));
     if (current) return current.Spec;
     const { log } = await engine.defaultsFor(balancer);
-    const spec = portHolderService(name, port, TaskTemplate.ContainerSpec.Image, log);
-    await engine.api.createService(spec);
-    return spec;
+    return portHolderService(name, port, TaskTemplate.ContainerSpec.Image, log);
   });
-  await untilConverged(holders, before, context).catch(async (error: unknown) => {
+  await ensureHelperServices(holders, before, context).catch(async (error: unknown) => {
     if (error instanceof CliError) await closeUnusedPorts(context);
     throw error;
   });
@@ -188,11 +188,13 @@ async function openStatsPort(
   balancer: DesiredContainer,
   context: SwarmContext,
 ): Promise<void> {
-  const { name, engine } = context;
-  const holders = portHolders(name, (await context.read()).all);
-  if (holders.some((each) => addressOf(each) === addressOf(port) && each.state === 'running')) return;
-  await all(holders, ({ id }) => engine.remove(id));
-  await engine.start(await engine.createPortHolder(name, port, balancer));
+  const holders = portHolders(context.name, (await context.read()).all);
+  const found = holders.find((each) => addressOf(each) === addressOf(port));
+  await removeHelpers(
+    holders.filter((each) => each !== found),
+    context,
+  );
+  await ensureHelper(portHolder(port, balancer), found, context);
 }
 
 async function closeUnusedPorts(context: SwarmContext): Promise<void> {

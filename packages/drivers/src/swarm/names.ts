@@ -7,9 +7,9 @@ import type { SwarmContext } from './context.ts';
 import type { SwarmState } from './engine/api.ts';
 import { withPlacement } from './engine/placement.ts';
 import { holderTemplate } from './engine/task-template.ts';
+import { ensureHelperServices } from './helpers.ts';
 import { swarmServiceName } from './model.ts';
 import { BALANCERS, findService, serviceBase } from './services.ts';
-import { untilConverged } from './wait.ts';
 
 /** A service's spec only has the IDs of its networks. */
 const NETWORKS_LABEL = 'rollcall.name-networks';
@@ -45,16 +45,13 @@ export async function holdNames(names: readonly DesiredName[], context: SwarmCon
         : [],
     );
     const TaskTemplate = { ...holderTemplate({ ...options, Labels }, image), Networks: joined.flat() };
-    const spec = withPlacement(
+    return withPlacement(
       { ...serviceBase(cluster, service), TaskTemplate, Mode: { Global: {} } },
       cluster,
       [],
     );
-    if (findService(before, cluster, service)) await engine.api.updateService(spec);
-    else await engine.api.createService(spec);
-    return spec;
   });
-  await untilConverged(specs, before, context);
+  await ensureHelperServices(specs, before, context);
 }
 
 function holderService(cluster: string, service: string): string {

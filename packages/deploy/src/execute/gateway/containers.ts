@@ -2,7 +2,7 @@
 
 import type { EngineContainer } from '../../model/engine-container.ts';
 import { CliError } from '../../model/errors.ts';
-import { type FoundGateway, findGateways, GATEWAY_PROGRAM } from '../../model/gateway.ts';
+import { type FoundGateway, findGateways, GATEWAY_PROGRAM, gatewayLabels } from '../../model/gateway.ts';
 import { shortId } from '../../model/kept-name.ts';
 import { CLUSTER_LABEL, lockName } from '../../model/labels.ts';
 import { GATEWAY_DIRECTORY } from '../../model/mounts.ts';
@@ -11,8 +11,8 @@ import { portHolders } from '../../model/port-holders.ts';
 import type { Cluster } from '../../state/cluster.ts';
 import type { DeployContext } from '../../state/context.ts';
 import { all, poll } from '../../support/async.ts';
+import { ensureHelper, gatewayPart, portHolder, removeHelpers } from '../helpers.ts';
 import { createNetwork, ensureIpv6Network, removeUnusedNetwork } from '../networks.ts';
-import { startPortHolder } from '../start-holder.ts';
 import { type GatewayRuntime, ownRuntime } from './runtime.ts';
 
 const CHECK_EVERY_MS = 200;
@@ -34,41 +34,37 @@ const containers: GatewayRuntime = {
     return '';
   },
 
-  async openLink({ site, links }, app, model, { name, engine }) {
+  async openLink({ site, links }, app, model, context) {
     const link = links.find((each) => each.app === app);
-    if (link?.state === 'running') return;
-    const part = { site, app, name: `rollcall.link.${app}` };
-    await engine.start(link?.id ?? (await engine.createGatewayPart(name, part, model)));
+    await ensureHelper(gatewayPart({ site, app, name: `rollcall.link.${app}` }, model), link, context);
   },
 
   async openGateway({ site, servers }, model, replaces, context) {
-    const { engine } = context;
-    const name = `rollcall.gateway.${site.owner}.${shortId(model.imageId)}`;
+    const part = { site, name: `rollcall.gateway.${site.owner}.${shortId(model.imageId)}` };
     const [newest] = [...servers].sort((a, b) => b.createdAt.getTime() - a.createdAt.getTime());
-    const id =
-      newest && !replaces ? newest.id : await engine.createGatewayPart(context.name, { site, name }, model);
-    const old = servers.filter((each) => each.id !== id);
+    const found = replaces ? undefined : newest;
+    const old = servers.filter((each) => each !== found);
+    let id = found?.id;
     try {
-      await engine.start(id);
+      id = await ensureHelper(gatewayPart(part, model), found, context);
       await untilAccepting(id, context);
     } catch (error) {
-      if (old.length > 0) await stopAndRemove([{ id }], context);
+      if (id && old.length > 0) await removeHelpers([{ id, labels: gatewayLabels(part) }], context);
       throw error;
     }
-    await stopAndRemove(old, context);
+    await removeHelpers(old, context);
   },
 
   async openPort({ site: { owner } }, port, model, context) {
     const { engine } = context;
     const holder = portHolders(owner, context.all).find((each) => each.port === port.port);
     if (holder?.state === 'running') return;
-    if (holder) await engine.remove(holder.id);
     // A prune removes the networks of stopped holders.
     const spec = withIpv6Network(model.spec, owner);
     const asOwner = { ...context, name: owner };
     if (!(await engine.network(owner))) await createNetwork(asOwner);
     if (spec.networks) await ensureIpv6Network(asOwner);
-    await startPortHolder(port, { ...model, spec }, asOwner);
+    await ensureHelper(portHolder(port, { ...model, spec }), holder, asOwner);
   },
 
   async applyTable(gateway, text, context) {
@@ -87,14 +83,14 @@ const containers: GatewayRuntime = {
   },
 
   async closeLink({ links }, app, context) {
-    await stopAndRemove(
+    await removeHelpers(
       links.filter((each) => each.app === app),
       context,
     );
   },
 
   async closeGateway({ servers }, context) {
-    await stopAndRemove(servers, context);
+    await removeHelpers(servers, context);
   },
 
   async closePorts({ site: { owner } }, ports, context) {
@@ -102,7 +98,7 @@ const containers: GatewayRuntime = {
     const holders = portHolders(owner, context.all).filter((each) =>
       ports.some(({ port }) => port === each.port),
     );
-    await all(holders, ({ id }) => engine.remove(id));
+    await removeHelpers(holders, context);
     const isOwners = ({ name, labels }: EngineContainer) =>
       labels[CLUSTER_LABEL] === owner || name === lockName(owner);
     if ((await engine.containers()).some(isOwners)) return;
@@ -116,16 +112,6 @@ const containers: GatewayRuntime = {
 async function refreshed({ site }: FoundGateway, { read }: DeployContext): Promise<FoundGateway> {
   const found = findGateways((await read()).all).find((each) => each.site.owner === site.owner);
   return found ?? { site, servers: [], links: [] };
-}
-
-async function stopAndRemove(
-  parts: readonly { readonly id: string }[],
-  { engine }: DeployContext,
-): Promise<void> {
-  await all(parts, async ({ id }) => {
-    await engine.stop(id);
-    await engine.remove(id);
-  });
 }
 
 /** @throws CliError `GATEWAY_FAILED` */

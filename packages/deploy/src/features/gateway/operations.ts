@@ -3,8 +3,8 @@
 import { runtimeOf } from '../../execute/gateway/containers.ts';
 import { withTable } from '../../execute/gateway/read.ts';
 import { ownRuntime } from '../../execute/gateway/runtime.ts';
+import { ensureHelper, portHolder } from '../../execute/helpers.ts';
 import { exclusively } from '../../execute/server-lock.ts';
-import { startPortHolder } from '../../execute/start-holder.ts';
 import type { StepContext } from '../../execute/step-context.ts';
 import { type DesiredContainer, portsOf } from '../../model/container.ts';
 import {
@@ -59,7 +59,9 @@ async function reservePorts(model: DesiredContainer, context: DeployContext): Pr
   if (!published || ownRuntime(context.engine) || portHolders(context.name, context.all).length > 0) return;
   if (gatewayVersion((await imageConfigOf(model, context))?.labels ?? {}) === 0) return;
   const { bind: address, http, https = [] } = published;
-  await all([http, https].flat(), (port) => startPortHolder({ address, port }, model, context));
+  await all([http, https].flat(), (port) =>
+    ensureHelper(portHolder({ address, port }, model), undefined, context),
+  );
 }
 
 /** The table comes last, because it takes the ports from the owner's balancers. */

@@ -16,6 +16,7 @@ import type { ServiceContext, SwarmConnections } from '../context.ts';
 import type { SwarmState } from '../engine/api.ts';
 import type { Service, ServiceSpec } from '../engine/objects.ts';
 import { IMAGE_LABEL, labelOf } from '../engine/tasks.ts';
+import { ensureHelperServices, named } from '../helpers.ts';
 import { isActive, swarmServiceName } from '../model.ts';
 import { BALANCERS, nodeSpec, portService } from '../services.ts';
 import { untilConverged } from '../wait.ts';
@@ -174,27 +175,19 @@ export class SwarmGateway implements GatewayRuntime {
   }
 }
 
-function named(services: readonly Service[], name: string): ServiceSpec | undefined {
-  return services.find(({ Spec }) => Spec.Name === name)?.Spec;
-}
-
 const imageOf = ({ TaskTemplate }: ServiceSpec) => TaskTemplate.ContainerSpec.Image;
 
-/** Writes the specs that are not from `before`, and waits for all. Swarm rolls back an update that fails. */
+/** A gateway also runs on the hosts of other apps, which may lack its image. */
 async function run(
   specs: readonly ServiceSpec[],
   before: SwarmState,
   context: ServiceContext,
 ): Promise<void> {
-  const { api } = context.engine;
   for (const spec of specs) {
-    const current = named(before.services, spec.Name);
-    if (spec === current) continue;
     if (!before.services.some(({ Spec }) => imageOf(Spec) === imageOf(spec)))
       await deliver(spec, before.hosts, context);
-    await (current ? api.updateService(spec) : api.createService(spec));
   }
-  await untilConverged(specs, before, context);
+  await ensureHelperServices(specs, before, context);
 }
 
 async function deliver(
