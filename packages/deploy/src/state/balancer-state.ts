@@ -1,6 +1,8 @@
 import type { NodeResponses, RecentRequests } from '@rollcall/haproxy-handler';
 import * as v from 'valibot';
+import { stateProgram } from '../engine/balancer-programs.ts';
 import type { Engine } from '../engine/engine.ts';
+import { nodeArguments } from '../engine/node-program.ts';
 import { type PolledProgram, pollProgram } from '../engine/poll-program.ts';
 import type { FoundContainer } from '../model/container.ts';
 
@@ -75,25 +77,10 @@ const Responses = v.pick(State, ['responses']);
 
 /** The state behind the balancer's dashboard. */
 const STATE_PATH = '/rollcall/state';
-/** Defines `state`, which fetches the JSON at the first of its arguments that has any, or an empty string. */
-const FETCH = `const get = (path) => new Promise((resolve, reject) => require('node:http')
-  .get({ socketPath: '/run/rollcall/balancer.sock', path, agent: false }, resolve).on('error', reject))
-  .then(require('node:stream/consumers').json).then(JSON.stringify).catch(() => '');
-const state = () => process.argv.slice(1).reduce(async (text, path) => (await text) || get(path), '');`;
-/** The timer ends the loop when a connection breaks without closing. */
-const LOOP = `const idle = setTimeout(process.exit, 60000).unref();
-let last = Promise.resolve();
-require('node:readline').createInterface(process.stdin).on('close', process.exit).on('line', () => {
-  idle.refresh();
-  last = last.then(state).then((text) => console.log('=' + text));
-});`;
 
 function printing(...paths: string[]): PolledProgram {
-  return {
-    program: 'node',
-    args: ['-e', `${FETCH} state().then(console.log);`, ...paths],
-    loop: ['/opt/rollcall/bin/node', '-e', `${FETCH} ${LOOP}`, ...paths],
-  };
+  const args = nodeArguments(stateProgram, ...paths);
+  return { program: 'node', args, loop: ['/opt/rollcall/bin/node', ...args, 'loop'] };
 }
 
 /** Returns undefined if the balancer is not running or is too old to report its state. */

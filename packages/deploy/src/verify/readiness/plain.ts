@@ -1,7 +1,9 @@
 /** Waits for plain containers, which report no status of their own. */
 
+import { connectProgram } from '../../engine/balancer-programs.ts';
 import type { ContainerHealth, ContainerLife } from '../../engine/engine.ts';
 import { execProgram } from '../../engine/exec-program.ts';
+import { nodeArguments } from '../../engine/node-program.ts';
 import { type FoundContainer, liveBalancers } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
 import { runsImageServer } from '../../model/finishing.ts';
@@ -16,13 +18,6 @@ const POLL_MS = 300;
 /** Without anything to check, a container that runs for this long has at least accepted its configuration. */
 const SETTLE_MS = 2_000;
 const LOG_LINES = 15;
-
-/** Takes a host and ports, and exits with 0 if any of the ports accepts a connection. */
-const CONNECT = `
-const [host, ...ports] = process.argv.slice(1);
-process.exitCode = 1;
-setTimeout(() => process.exit(), 2000).unref();
-for (const port of ports) require('node:net').connect(port, host, () => process.exit(0)).on('error', () => {});`;
 
 /** This alone fails no deploy, because a server may be meant to have only a Unix socket. */
 const NOT_LISTENING = 'it does not listen on the network';
@@ -165,7 +160,12 @@ async function listens(
   const cluster = await read();
   const [balancer] = liveBalancers(cluster.containers);
   if (!balancer || !networks.includes(cluster.name)) return undefined;
-  const result = await execProgram(engine, balancer.id, 'node', ['-e', CONNECT, name, ...ports.map(String)]);
+  const result = await execProgram(
+    engine,
+    balancer.id,
+    'node',
+    nodeArguments(connectProgram, name, ...ports.map(String)),
+  );
   return result?.exitCode === 0;
 }
 

@@ -1,40 +1,17 @@
 /** Sends requests to one node. They come from a balancer's container, as this command may run on another machine. */
+
 import * as v from 'valibot';
+import { requestProgram, type SentRequest } from '../../engine/balancer-programs.ts';
 import type { Engine } from '../../engine/engine.ts';
 import { execProgram } from '../../engine/exec-program.ts';
+import { nodeArguments } from '../../engine/node-program.ts';
 import { type Environment, type FoundContainer, isLive } from '../../model/container.ts';
 import { readStatus } from '../../state/node-status.ts';
 import { probeRequest } from './probe-plan.ts';
 
 const TIMEOUT_MS = 5_000;
-/** A body that takes longer is a stream or a download, and counts as complete. */
 const BODY_MS = 500;
 const REDIRECTS_MAX = 4;
-
-/** Takes the request as JSON, and prints the status and the location, or the error, as JSON. */
-const SEND = `
-const { protocol, address, port, path, headers: { host, ...headers } } = JSON.parse(process.argv[1]);
-let isDone = false;
-const done = (result) => {
-  if (!isDone) process.stdout.write(JSON.stringify(result), () => process.exit());
-  isDone = true;
-};
-const fail = (error) => done({ error: error.code ?? error.message });
-const timeout = setTimeout(() => done({ error: 'timeout' }), ${TIMEOUT_MS});
-if (protocol === 'h2c') {
-  require('node:http2').connect('http://' + (address.includes(':') ? '[' + address + ']' : address) + ':' + port)
-    .on('error', fail).request({ ...headers, ':path': path, ':authority': host }).on('error', fail)
-    .on('response', (response) => done({ status: response[':status'], location: response.location }));
-} else {
-  require(protocol === 'https' ? 'node:https' : 'node:http')
-    .get({ host: address, port, path, headers: { host, ...headers }, rejectUnauthorized: false }).on('error', fail)
-    .on('response', (response) => {
-      const report = () => done({ status: response.statusCode, location: response.headers.location });
-      clearTimeout(timeout);
-      setTimeout(report, ${BODY_MS});
-      response.on('end', report).on('error', () => done({ error: 'truncated' })).resume();
-    });
-}`;
 
 const reply = v.pipe(
   v.string(),
@@ -100,7 +77,12 @@ export async function sendRequest(
   target: ProbeTarget,
   url: URL,
 ): Promise<{ error: string } | { status: number; next: URL | undefined } | undefined> {
-  const result = await execProgram(engine, balancer.id, 'node', ['-e', SEND, requestFor(url, target)]);
+  const result = await execProgram(
+    engine,
+    balancer.id,
+    'node',
+    nodeArguments(requestProgram, JSON.stringify(requestFor(url, target))),
+  );
   const parsed = v.safeParse(reply, result?.stdout);
   if (!parsed.success) return undefined;
   if ('error' in parsed.output) return parsed.output;
@@ -109,7 +91,7 @@ export async function sendRequest(
   return { status, next: isRedirect ? new URL(location, url) : undefined };
 }
 
-function requestFor(url: URL, { address, port, env }: ProbeTarget): string {
+function requestFor(url: URL, { address, port, env }: ProbeTarget): SentRequest {
   const { host, path } = probeRequest(url, env);
   const isHttps = url.protocol === 'https:';
   const headers = {
@@ -122,5 +104,5 @@ function requestFor(url: URL, { address, port, env }: ProbeTarget): string {
     'x-forwarded-proto': isHttps ? 'https' : 'http',
   };
   const protocol = env['ROLLCALL_APP_PROTOCOL']?.trim().toLowerCase();
-  return JSON.stringify({ protocol, address, port, path, headers });
+  return { protocol, address, port, path, headers, timeoutMs: TIMEOUT_MS, bodyMs: BODY_MS };
 }
