@@ -9,8 +9,8 @@ import {
 } from '@rollcall/docker';
 import type Dockerode from 'dockerode';
 import { BuildOutput } from './build-output.ts';
-import type { Engine } from './engine.ts';
 import { ImageError, messageOf } from './errors.ts';
+import type { Engine } from './find-image.ts';
 import { findImage, type ImageFound } from './find-image.ts';
 
 /** A build context: paths relative to its root, with `/` between directories. */

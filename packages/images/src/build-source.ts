@@ -1,7 +1,7 @@
 import { statusOf } from '@rollcall/docker';
 import { ensureDebian } from './debian.ts';
-import type { Engine } from './engine.ts';
 import { ImageError } from './errors.ts';
+import type { Engine } from './find-image.ts';
 import { findImage } from './find-image.ts';
 import { hashInputs, inputsLabel } from './inputs.ts';
 import { buildReproducibly, sourceDateEpoch } from './reproducible.ts';

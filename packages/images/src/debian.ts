@@ -2,8 +2,8 @@ import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { PassThrough, type Readable } from 'node:stream';
 import { progressError, pullImage } from '@rollcall/docker';
-import type { Engine } from './engine.ts';
 import { ImageError, messageOf } from './errors.ts';
+import type { Engine } from './find-image.ts';
 import { findImage, type ImageFound } from './find-image.ts';
 import { sourceDateEpoch } from './reproducible.ts';
 

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { imagesNamedByFrom } from './dockerfile.ts';
+import { imagesNamedByFrom, instructionsOf } from './dockerfile.ts';
 
 test('the last image is the one that the image descends from', () => {
   expect(imagesNamedByFrom('FROM rollcall/os AS packages\nRUN x\n\nFROM rollcall/base\n')).toEqual([
@@ -41,4 +41,17 @@ test('lists each base image once, and lists the base of the final stage last', (
     },
   );
   fc.assert(property);
+});
+
+test.each([
+  ['a here-document', 'RUN <<EOF cat\nCOPY no /\nEOF'],
+  ['two here-documents', 'RUN cat <<A <<-"B"\nCOPY no /\nA\nCOPY no /\n\tB'],
+  ["a builder's summary of a here-document", 'RUN <<EOF (apt-get update...)'],
+  ['a quoted <<', 'RUN echo "a <<EOF b"'],
+  ['a shift', 'RUN echo $((1 << 2)) <<<y'],
+  ['a comment in a continuation', 'RUN a \\\r\n# comment\r\n\r\n COPY no /'],
+])('finds the instruction after %s', (_, text) => {
+  expect(instructionsOf(`${text}\ncopy --exclude="a b" \\\n c /d`).slice(1)).toEqual([
+    { keyword: 'COPY', flags: ['--exclude="a b"'], words: ['c', '/d'], isDeferred: false },
+  ]);
 });

@@ -1,5 +1,4 @@
-import { statusOf } from '@rollcall/docker';
-import type { Engine } from './engine.ts';
+import { type FoundEngine, statusOf } from '@rollcall/docker';
 
 export interface ImageFound {
   id: string;
@@ -20,3 +19,6 @@ export async function findImage(engine: Engine, tag: string): Promise<ImageFound
     throw error;
   }
 }
+
+/** The engine on which images are built. */
+export type Engine = Pick<FoundEngine, 'docker' | 'host'>;

@@ -3,9 +3,9 @@ export { type BuildOptions, type BuiltImage, buildSource } from './build-source.
 export { buildCarried, carriedImages, writeSources } from './carried.ts';
 export { type DebianOptions, ensureDebian, keyring } from './debian.ts';
 export { imagesNamedByFrom } from './dockerfile.ts';
-export type { Engine } from './engine.ts';
 export { ImageError, type ImageErrorCode, imageErrorCodes } from './errors.ts';
 export { type ContextFile, readFiles } from './files.ts';
+export type { Engine } from './find-image.ts';
 export { findImage, type ImageFound } from './find-image.ts';
 export { hashInputs, sourcesLabel } from './inputs.ts';
 export { installLocked, programsIn } from './locked-programs.ts';

@@ -11,8 +11,8 @@ import {
 } from '@rollcall/docker';
 import { type BuildRequest, buildImage } from './build-image.ts';
 import { clampTimes } from './clamp-times.ts';
-import type { Engine } from './engine.ts';
 import { ImageError } from './errors.ts';
+import type { Engine } from './find-image.ts';
 import { findImage, type ImageFound } from './find-image.ts';
 
 /** Debian 13's release, 9 August 2025, in seconds since 1970: the latest time of any file in an image. */

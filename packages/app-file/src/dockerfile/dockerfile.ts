@@ -1,6 +1,7 @@
-/** Reads what `init` needs from a Dockerfile, without building it: https://docs.docker.com/reference/dockerfile/ */
+/** Reads what `init` needs from a Dockerfile. */
 
 import { posix } from 'node:path';
+import { expandWord, instructionsOf } from '@rollcall/images/internal';
 
 interface CopiedPath {
   /** In the build context. */
@@ -43,13 +44,11 @@ export function parseDockerfile(text: string, target?: string): DockerfileFacts 
   const sources: string[] = [];
   const stageNamed = (name: string | undefined) =>
     stages.find((each) => name !== undefined && each.name === name.toLowerCase());
-  for (const [keyword = '', ...all] of instructions(text)) {
+  for (const { keyword: instruction, flags, words: all, isDeferred } of instructionsOf(text)) {
+    if (isDeferred) continue;
     const stage = stages.at(-1);
     const variables = stage?.variables ?? globals;
-    const instruction = keyword.toUpperCase();
-    const words = all
-      .filter((word) => !word.startsWith('--'))
-      .map((word) => expand(word, instruction === 'FROM' ? globals : variables));
+    const words = all.map((word) => expandWord(word, instruction === 'FROM' ? globals : variables));
     if (instruction === 'FROM') {
       const [image = '', , name] = words;
       const parent = stageNamed(image);
@@ -64,14 +63,14 @@ export function parseDockerfile(text: string, target?: string): DockerfileFacts 
       });
     } else if (instruction === 'EXPOSE') stage?.ports.push(...words.flatMap(tcpPort));
     else if (instruction === 'CMD' && stage)
-      stage.command = expand(all.join(' '), variables).replace(/^\[|,\s*|\]$/g, ' ');
+      stage.command = expandWord(all.join(' '), variables).replace(/^\[|,\s*|\]$/g, ' ');
     else if (instruction === 'ARG' || instruction === 'ENV') {
       for (const [name, value] of assignments(instruction, words, globals)) variables.set(name, value);
     } else if (stage && instruction === 'WORKDIR') stage.directory = pathIn(stage, words.join(' '));
     else if (stage && /^(COPY|ADD)$/.test(instruction)) {
       const paths = words.flatMap((word) => word.replace(/^\[|\]$/g, '').split(',')).filter(Boolean);
       const destination = pathIn(stage, paths.pop() ?? '.');
-      const from = all.find((word) => word.startsWith('--from='))?.slice('--from='.length);
+      const from = flags.find((word) => word.startsWith('--from='))?.slice('--from='.length);
       if (from === undefined) {
         sources.push(...paths);
         stage.copies.push(...paths.map((source) => ({ source, destination, isFromStage: false })));
@@ -87,28 +86,8 @@ export function parseDockerfile(text: string, target?: string): DockerfileFacts 
   return { baseImage, ports: [...new Set(ports)], command, copies, sources };
 }
 
-/** Returns the words of each instruction, without comments, line continuations and here-documents. */
-export function instructions(text: string): string[][] {
-  const continuation = /^#\s*escape\s*=\s*`/im.test(text) ? /`[ \t]*\n/g : /\\[ \t]*\n/g;
-  return text
-    .replace(/^[ \t]*(#.*)?\n/gm, '')
-    .replace(continuation, '')
-    .replace(/<<-?(["']?)([A-Za-z_]\w*)\1(.*)\n(?:.*\n)*?\t*\2$/gm, '$3')
-    .split('\n')
-    .map((line) => line.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? []);
-}
-
 function pathIn({ directory }: Stage, path: string): string {
   return posix.isAbsolute(path) ? path : posix.join(directory, path);
-}
-
-function expand(word: string, variables: ReadonlyMap<string, string>): string {
-  return word
-    .replace(/["']/g, '')
-    .replace(
-      /\$(?:(\w+)|\{(\w+)(?::?-([^}]*))?\})/g,
-      (_, bare, braced, fallback = '') => variables.get(bare ?? braced) || fallback,
-    );
 }
 
 function assignments(

@@ -1,7 +1,9 @@
 /** Finds Rollcall's images in a Dockerfile. If the engine lacked one, the builder would look for it on Docker Hub. */
+
 import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { CliError, type Engine, isOwnRepository, ownName } from '@rollcall/deploy';
+import { expandWord, instructionsOf } from '@rollcall/images/internal';
 import * as v from 'valibot';
 import { type ImageHost, ownBaseImage } from '../images/obtain.ts';
 import { parseArchitecture } from './architecture.ts';
@@ -16,10 +18,8 @@ const buildSection = v.object({
   platforms: v.fallback(v.array(v.string()), []),
 });
 
-/** FROM with its options, `COPY --from=` and `RUN --mount=from=`. */
-const REFERENCE = /(?:^\s*FROM\s+((?:--\S+\s+)*)|[-,=]from=)([^\s,]+)/gim;
-/** Compose doubles the dollar signs of an inline Dockerfile. */
-const VARIABLE = /\$+(?:(\w+)|\{(\w+)(?::?([-+])([^{}]*))?\})/g;
+/** In `COPY --from=` and `RUN --mount=from=`. */
+const FROM_FLAG = /(?<=[-,=]from=)[^\s,]+/gi;
 /** An engine rejects the lookup of any other name. A number refers to a stage. */
 const IMAGE_NAME =
   /^(?!\d+$)(?:[a-z\d.-]+:\d+\/)?[a-z\d]+(?:(?:[./]|__?|-+)[a-z\d]+)*(?::\w[\w.-]*)?(?:@sha256:[a-f\d]{64})?$/;
@@ -93,31 +93,19 @@ function* referencesIn(
 ): Generator<Reference> {
   const variables = new Map(Object.entries(predefined));
   const stages = new Set(['scratch']);
-  const expandInnermost = (word: string) =>
-    word.replace(VARIABLE, (_, bare, braced, operator, other = '') => {
-      const value = variables.get(bare ?? braced) ?? '';
-      return operator === '+' ? value && other : value || other;
-    });
-  // One pass for each variable, because they can be nested.
-  const expand = (word: string) => [...word.matchAll(/\$/g)].reduce(expandInnermost, word);
-  const continuation = /^\s*#\s*escape\s*=\s*`/im.test(dockerfile) ? /`\s*\n/g : /\\\s*\n/g;
-  const text = dockerfile.replace(/^\s*#.*$|["']/gm, '').replace(continuation, '');
-  for (const line of text.split('\n')) {
-    const [, declarations = ''] = /^\s*ARG\s(.*)/i.exec(line) ?? [];
-    for (const [, name = '', fallback = ''] of declarations.matchAll(/(\w+)(?:=(\S*))?/g)) {
-      const value = args[name] ?? expand(fallback);
+  const expand = (word: string) => expandWord(word, variables);
+  for (const { keyword, flags, words } of instructionsOf(dockerfile)) {
+    for (const declaration of keyword === 'ARG' ? words : []) {
+      const [name = '', ...fallback] = declaration.split('=');
+      const value = args[name] ?? expand(fallback.join('='));
       if (value) variables.set(name, value);
       if (!value.endsWith('/')) yield { image: value, platforms: [] };
     }
-    for (const [, options = '', word = ''] of line.matchAll(REFERENCE)) {
-      const image = expand(word);
-      yield {
-        image,
-        platforms: expand(options).match(/(?<=--platform=)\S+/g) ?? [],
-        isUsed: !stages.has(image),
-      };
-    }
-    const [, stage] = /^\s*FROM\s.*\sAS\s+(\S+)/i.exec(line) ?? [];
+    const options = expand(flags.join(' '));
+    const platforms = options.match(/(?<=--platform=)\S+/g) ?? [];
+    const [parent, , stage] = keyword === 'FROM' ? words : [];
+    for (const image of parent ? [expand(parent)] : (options.match(FROM_FLAG) ?? []))
+      yield { image, platforms, isUsed: !stages.has(image) };
     if (stage) stages.add(stage.toLowerCase());
   }
 }

@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { instructions } from '../../dockerfile/dockerfile.ts';
+import { instructionsOf } from '@rollcall/images/internal';
 
 export const WHOLE_CONTEXT = '**';
 
@@ -13,16 +13,13 @@ const MAYBE_REMOTE = /^(?:\w+:\/\/|[\w.-]+@[\w.-]+:|\w*\$)/;
  */
 export function copiedPaths(dockerfile: string): string[] | undefined {
   const paths: string[] = [];
-  for (const words of instructions(dockerfile.replaceAll('\r\n', '\n'))) {
-    const [keyword = '', ...rest] = /^ONBUILD$/i.test(words[0] ?? '') ? words.slice(1) : words;
-    const start = rest.findIndex((word) => !word.startsWith('--'));
-    const flags = start < 0 ? rest : rest.slice(0, start);
-    if (/^RUN$/i.test(keyword)) paths.push(...flags.flatMap(mountedPath));
-    if (!/^(?:COPY|ADD)$/i.test(keyword) || flags.some((flag) => /^--(?:from|checksum)=/.test(flag)))
+  for (const { keyword, flags, words } of instructionsOf(dockerfile)) {
+    if (keyword === 'RUN') paths.push(...flags.flatMap(mountedPath));
+    if (!['COPY', 'ADD'].includes(keyword) || flags.some((flag) => /^--(?:from|checksum)=/.test(flag)))
       continue;
-    const sources = operands(rest.slice(flags.length)).slice(0, -1);
-    if (/^ADD$/i.test(keyword) && sources.some((source) => MAYBE_REMOTE.test(source))) return undefined;
-    paths.push(...sources.filter((source) => !source.startsWith('<<')));
+    const sources = operands(words).slice(0, -1);
+    if (keyword === 'ADD' && sources.some((source) => MAYBE_REMOTE.test(source))) return undefined;
+    paths.push(...sources);
   }
   return paths.map((path) => (!/[$\\`"']/.test(path) && posix.resolve('/', path).slice(1)) || WHOLE_CONTEXT);
 }
