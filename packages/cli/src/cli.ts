@@ -1,7 +1,8 @@
 import { CliError, CommandExit, commandLine, EXIT, msg } from '@rollcall/deploy';
+import { withDefaults } from '@rollcall/drivers/internal';
 import { commandName } from './commands/command.ts';
 import { findCommand } from './commands/index.ts';
-import type { Host } from './host.ts';
+import type { CustomHost, Host } from './host.ts';
 import { clearLine } from './output/terminal-progress.ts';
 import { createPaint } from './output/text.ts';
 import { parseCommandLine } from './parser/parse.ts';
@@ -13,7 +14,8 @@ import { Suggestions } from './parser/suggestions.ts';
  *
  * @returns the exit code; errors have been written to `host.stderr`
  */
-export async function rollcall(words: readonly string[], host: Host): Promise<number> {
+export async function rollcall(words: readonly string[], given: CustomHost): Promise<number> {
+  const host: Host = { ...given, connect: async () => withDefaults(await given.connect()) };
   const suggestions = new Suggestions(words);
   try {
     const parsed = await parseCommandLine(words, host);

@@ -1,5 +1,6 @@
 import type { Readable } from 'node:stream';
 import type { Clock, Engine } from '@rollcall/deploy';
+import type { CustomEngine } from '@rollcall/drivers/internal';
 import type { Output } from './output/stream.ts';
 
 /** The environment in which a command runs. */
@@ -26,4 +27,9 @@ export interface Host {
    * @throws CliError `ENGINE_ABSENT`
    */
   connect(): Promise<Engine>;
+}
+
+/** The host that another program passes to `rollcall`. */
+export interface CustomHost extends Omit<Host, 'connect'> {
+  connect(): Promise<CustomEngine>;
 }

@@ -1,5 +1,6 @@
-export { CliError, type CliErrorCode, type Engine, EXIT } from '@rollcall/deploy';
+export { CliError, type CliErrorCode, EXIT } from '@rollcall/deploy';
 export { connect } from '@rollcall/drivers';
+export type { CustomEngine as Engine } from '@rollcall/drivers/internal';
 export { rollcall } from './cli.ts';
-export type { Host } from './host.ts';
+export type { CustomHost as Host } from './host.ts';
 export type { Output } from './output/stream.ts';

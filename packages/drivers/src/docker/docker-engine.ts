@@ -152,8 +152,10 @@ export class DockerEngine extends DockerImageStore implements Engine {
   async createNetwork(
     name: string,
     labels: Readonly<Record<string, string>>,
-    definition: NetworkDefinition = {},
+    given: NetworkDefinition | string = {},
   ): Promise<void> {
+    const definition: NetworkDefinition =
+      typeof given === 'string' ? { hasIpv6: true, pools: [{ subnet: given }] } : given;
     await this.ask(`create the network ${name}`, createNetwork(this.docker, name, labels, definition));
   }
 
@@ -164,8 +166,9 @@ export class DockerEngine extends DockerImageStore implements Engine {
   async connect(
     network: string,
     containerId: string,
-    endpoint: Omit<Endpoint, 'network'> = {},
+    given: Omit<Endpoint, 'network'> | readonly string[] = {},
   ): Promise<void> {
+    const endpoint = 'length' in given ? { aliases: [...given] } : given;
     const options = { Container: containerId, EndpointConfig: endpointOptions(endpoint) };
     const connected = this.docker.getNetwork(network).connect(options);
     await this.ask(`connect a container to the network ${network}`, connected);

@@ -1,0 +1,3 @@
+/** For Rollcall's own packages. These names may change in any version. */
+
+export { type CustomEngine, withDefaults } from './docker/custom-engine.ts';
