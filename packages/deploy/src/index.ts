@@ -394,5 +394,4 @@ export type { Progress } from './support/progress.ts';
 export { CheckPace } from './verify/readiness/check-pace.ts';
 export { logExcerpt } from './verify/readiness/log-excerpt.ts';
 export { notReady } from './verify/readiness/not-ready.ts';
-export { servingNodes } from './verify/readiness/serving.ts';
-export { untilReady } from './verify/readiness/wait.ts';
+export { servingNodes, untilReady } from './verify/readiness/wait.ts';

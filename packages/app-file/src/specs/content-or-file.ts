@@ -30,5 +30,6 @@ export async function contentOrFile(
     : ((await readTextIfPresent(localPath(value, project.directory)).catch(() => '')) ?? '');
   const reason = `must be ${what}, or the path of a readable file with that content`;
   if (!pattern.test(text)) project.reject([{ path: [EXTENSION, ...path], reason }]);
-  return text.trim();
+  // Compose expands `\n` only in double quotes.
+  return text.replaceAll('\\n', '\n').trim();
 }

@@ -1,10 +1,12 @@
 /** Saves one snapshot, and makes sure that a partial one is never listed. */
+
 import type { ChildProcess } from 'node:child_process';
 import { existsSync, statfsSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import * as v from 'valibot';
 import { BackupError } from '../errors.ts';
+import { literal } from '../paths.ts';
 import { BUSYBOX, type Chunks } from '../program.ts';
 import type { Snapshot } from '../results.ts';
 import { NoResponse, type Restic, ResticError } from './restic.ts';
@@ -99,7 +101,7 @@ async function* notEmpty(dump: Chunks): Chunks {
 
 export async function saveFiles(target: Target, files: Files, isRepeated = false): Promise<Saved> {
   const { restic, args, lockWaitMs } = target;
-  const excludes = files.excluded.map((path) => `--exclude=${path.replace(/[\\*?[]/g, '\\$&')}`);
+  const excludes = files.excluded.map((path) => `--exclude=${literal(path)}`);
   const command = ['backup', ...args, '--no-scan', ...excludes, ...files.names];
   try {
     return summaryOf((await restic.runLocked(command, lockWaitMs, { cwd: files.directory })).stdout);

@@ -1,8 +1,9 @@
 /** The volumes of a database that its dump does not cover, such as one for exports. */
 
-import { readdir, readFile } from 'node:fs/promises';
+import { readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { FILES_DIRECTORY } from '../config.ts';
+import { mountPointsBelow } from '../paths.ts';
 import type { Files } from '../repository/save.ts';
 import { FILES_NAME } from './files.ts';
 
@@ -12,10 +13,7 @@ const SERVER_FILE =
 
 /** Undefined if there are none. */
 export async function otherVolumes(): Promise<Files | undefined> {
-  const mounts = (await readFile('/proc/self/mounts', 'utf8'))
-    .split('\n')
-    .map((line) => line.split(' ')[1]?.replaceAll('\\040', ' ') ?? '')
-    .filter((path) => path.startsWith(`${FILES_DIRECTORY}/`));
+  const mounts = mountPointsBelow(FILES_DIRECTORY);
   const excluded: string[] = [];
   for (const path of mounts) if (await belongsToServer(path, 1)) excluded.push(path);
   if (excluded.length === mounts.length) return undefined;

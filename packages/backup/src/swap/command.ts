@@ -1,6 +1,7 @@
-import { opendirSync, readFileSync } from 'node:fs';
+import { opendirSync } from 'node:fs';
 import { join } from 'node:path';
 import * as v from 'valibot';
+import { mountPointsBelow } from '../paths.ts';
 import { shortage } from '../space.ts';
 import { type SwapReport, type SwapRequest, swapRequest } from './protocol.ts';
 import { apply, neededBytes, phaseOf, revert } from './swap.ts';
@@ -38,11 +39,9 @@ async function act({ action, checksSpace, ...swap }: SwapRequest): Promise<undef
 
 /** A mount point cannot be removed, so neither the swap nor its reversal would finish. */
 function rejectMountPoints({ live, spared }: SwapRequest['parts'][number]): void {
-  const mounted = readFileSync('/proc/self/mounts', 'utf8')
-    .split('\n')
-    .map((line) => line.split(' ')[1]?.replaceAll('\\040', ' ') ?? '')
-    .filter((path) => path.startsWith(`${live}/`))
-    .find((path) => !spared.some((each) => `${path}/`.startsWith(`${live}/${each}/`)));
+  const mounted = mountPointsBelow(live).find(
+    (path) => !spared.some((each) => `${path}/`.startsWith(`${live}/${each}/`)),
+  );
   if (mounted) throw new Error(`${mounted} is another file system; give the service a separate mount for it`);
 }
 

@@ -1,7 +1,9 @@
 /** Copies and clears mounts with GNU's tools, which keep owners, links, holes, extended attributes and any file name. */
+
 import { execFile } from 'node:child_process';
 import { lstatSync } from 'node:fs';
 import { join } from 'node:path';
+import { literal } from '../paths.ts';
 
 /** Runs a program without a shell. @returns its stdout */
 export type Run = (program: string, ...args: string[]) => Promise<string>;
@@ -13,8 +15,6 @@ export const run: Run = (program, ...args) =>
       error ? reject(new Error(stderr.split('\n', 1)[0] || error.message)) : resolve(stdout),
     );
   });
-
-const literal = (pattern: string) => pattern.replace(/[\\*?[]/g, '\\$&');
 
 export function kindOf(path: string): 'directory' | 'file' | 'other' | undefined {
   const stats = lstatSync(path, { throwIfNoEntry: false });

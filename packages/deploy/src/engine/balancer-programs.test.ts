@@ -6,7 +6,7 @@ import type { AddressInfo, Server } from 'node:net';
 import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
 import { connectProgram, requestProgram, stateProgram } from './balancer-programs.ts';
-import { nodeArguments } from './node-program.ts';
+import { nodeArguments } from './exec-program.ts';
 
 const run = (...args: Parameters<typeof nodeArguments>) =>
   promisify(execFile)(process.execPath, nodeArguments(...args));

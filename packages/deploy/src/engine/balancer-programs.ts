@@ -1,6 +1,6 @@
 /** The programs with which a command looks into a cluster from a balancer's container. Each is a `NodeProgram`. */
 
-import type { System } from './node-program.ts';
+import type { System } from './exec-program.ts';
 
 /** Exits with 0 if any of the ports accepts a connection. */
 export function connectProgram({ load, process }: System, host: string, ...ports: string[]): void {

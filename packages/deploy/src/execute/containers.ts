@@ -86,14 +86,15 @@ async function prepare(
   endpoints: readonly Endpoint[],
   { engine, keyFile, secrets }: DeployContext,
 ): Promise<void> {
+  let resolving: Promise<number> | undefined;
+  const userId = () => (resolving ??= resolveUserId(engine, id));
   // Only the user that the container runs as can read it.
-  if (keyFile && role !== 'plain')
-    await engine.putFile(id, { ...(await keyFile()), owner: await resolveUserId(engine, id) });
+  if (keyFile && role !== 'plain') await engine.putFile(id, { ...(await keyFile()), owner: await userId() });
   for (const [name, version] of Object.entries(spec?.secrets ?? {})) {
     const content = secrets.get(version);
     const path = secretPath(name);
     if (!content || !spec || spec.extras?.mountedFiles?.[path]) continue;
-    const { mode, uid = await resolveUserId(engine, id), gid = 0 } = secretAccess(spec, name);
+    const { mode, uid = await userId(), gid = 0 } = secretAccess(spec, name);
     await engine.putFile(id, { path, content, mode, owner: uid, group: gid });
   }
   const health = role === 'backend' && spec && !oneOff && healthOverride(spec);

@@ -10,11 +10,11 @@ import { newestBalancer } from '../model/nodes.ts';
 import { addressOf, type PortHolder, portHolders } from '../model/port-holders.ts';
 import type { Cluster } from '../state/cluster.ts';
 import type { DeployContext } from '../state/context.ts';
+import { exclusively } from '../state/context.ts';
 import { all } from '../support/async.ts';
 import { msg, suggest } from '../support/message.ts';
 import { sharedAddresses } from './gateway/read.ts';
 import { ensureHelper, portHolder, removeHelpers } from './helpers.ts';
-import { exclusively } from './server-lock.ts';
 
 type Context = Pick<DeployContext, 'name' | 'engine' | 'read' | 'lockServer'>;
 

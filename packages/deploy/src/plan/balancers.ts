@@ -9,12 +9,13 @@ import {
   type FoundContainer,
   isLive,
   isOpen,
+  type Spec,
   samePublished,
 } from '../model/container.ts';
 import { differences } from '../model/differences.ts';
 import { balancerName, STAND_IN } from '../model/names.ts';
+import { addressOf, hostPorts } from '../model/port-holders.ts';
 import { RESTARTED } from './batches.ts';
-import { whyPortsClose } from './downtime.ts';
 import type { Observed } from './observed.ts';
 
 const FIRST = balancerName(0);
@@ -155,4 +156,13 @@ function balancerChange(
   { node, spec }: Pick<FoundContainer, 'node' | 'spec'>,
 ): BalancerChange {
   return { kind: 'balancer', node, action, reasons: [], spec };
+}
+
+/** Why replacing a balancer closes its ports for a few seconds; undefined if it does not. */
+function whyPortsClose({ heldPorts }: FoundContainer, { published }: Spec): string | undefined {
+  if (!heldPorts) return 'it publishes them itself';
+  const moved = (published ? hostPorts(published) : []).find((next) =>
+    heldPorts.some((held) => held.port === next.port && addressOf(held) !== addressOf(next)),
+  );
+  return moved && `port ${moved.port} moves to ${moved.address}`;
 }

@@ -5,6 +5,7 @@ import { type FoundContainer, isLive, isPlaceholder } from '../model/container.t
 import { differences } from '../model/differences.ts';
 import { isNumbered } from '../model/names.ts';
 import { groupBySlot } from '../model/nodes.ts';
+import { peerServices } from '../model/peers.ts';
 import { containersOf, type ServiceKey, UNRESOLVED, type Workload } from '../state/workload.ts';
 
 /**
@@ -114,4 +115,22 @@ export function allDependencies(workload: Workload, workloads: readonly Workload
   };
   visit(workload);
   return [...ordered];
+}
+
+/** Marks the containers that must be replaced because they use the namespaces or volumes of one that goes. */
+export function markLostPeers(
+  containers: readonly FoundContainer[],
+  workloads: readonly Workload[],
+): FoundContainer[] {
+  const goes = (id: string): boolean => {
+    const peer = containers.find((each) => each.id === id);
+    const workload = workloads.find(({ service }) => service === peer?.service);
+    return !peer || (workload !== undefined && whyOutdated(marked(peer), workload).length > 0);
+  };
+  // A job is replaced whenever its dependent is, and its successor has the same volumes.
+  const usesJob = ({ spec }: FoundContainer) =>
+    workloads.some((each) => each.spec.isJob && spec && peerServices(spec).includes(each.service));
+  const marked = (container: FoundContainer): FoundContainer =>
+    container.peerIds?.some(goes) && !usesJob(container) ? { ...container, losesPeer: true } : container;
+  return containers.map(marked);
 }

@@ -2,7 +2,7 @@ import type { NodeResponses, RecentRequests } from '@rollcall/haproxy-handler';
 import * as v from 'valibot';
 import { stateProgram } from '../engine/balancer-programs.ts';
 import type { Engine } from '../engine/engine.ts';
-import { nodeArguments } from '../engine/node-program.ts';
+import { nodeArguments } from '../engine/exec-program.ts';
 import { type PolledProgram, pollProgram } from '../engine/poll-program.ts';
 import type { FoundContainer } from '../model/container.ts';
 

@@ -194,7 +194,7 @@ async function openStatsPort(
     holders.filter((each) => each !== found),
     context,
   );
-  await ensureHelper(portHolder(port, balancer), found, context);
+  await ensureHelper({ ...portHolder(port, balancer), endpoints: [] }, found, context);
 }
 
 async function closeUnusedPorts(context: SwarmContext): Promise<void> {

@@ -1,7 +1,8 @@
 /** On a Swarm, a helper is a global service with the options of its container. `removeServices` removes it. */
 
 import type { ServiceContext } from './context.ts';
-import type { Service, ServiceSpec, SwarmState } from './engine/objects.ts';
+import type { SwarmState } from './engine/api.ts';
+import type { Service, ServiceSpec } from './engine/objects.ts';
 import { untilConverged } from './wait.ts';
 
 export function named(services: readonly Service[], name: string): ServiceSpec | undefined {

@@ -16,7 +16,7 @@ import { requireLinks, untilBalancersReady } from './balancers.ts';
 import type { Act, ServiceContext, SwarmContext } from './context.ts';
 import { convergenceOf } from './convergence.ts';
 import type { SwarmState } from './engine/api.ts';
-import type { Service, ServiceSpec } from './engine/objects.ts';
+import type { Service, ServiceSpec, Task } from './engine/objects.ts';
 import { excludedHosts, misplacedTasks } from './engine/placement.ts';
 import { IMAGE_LABEL, labelOf, stateOf } from './engine/tasks.ts';
 import { drainedLabel, isActive, isShippedName, memberLabel, type SwarmHost } from './model.ts';
@@ -214,8 +214,7 @@ export function unevenServices(state: SwarmState): ServiceSpec[] {
     .map(({ Spec }) => Spec)
     .filter((spec) => {
       const { fresh, stale, isDone } = convergenceOf(spec, state);
-      const countOn = ({ id }: SwarmHost) =>
-        [...fresh, ...stale].filter(({ NodeID }) => NodeID === id).length;
+      const countOn = taskCounter([...fresh, ...stale]);
       if (ready.some((host) => host.isDrained && countOn(host) > 0)) return true;
       return isDone && misplacedTasks(ready.filter(({ isDrained }) => !isDrained).map(countOn)) > 0;
     });
@@ -225,7 +224,11 @@ function extraTasks(spec: ServiceSpec, state: SwarmState): number {
   const { fresh, isDone } = convergenceOf(spec, state);
   if (!isDone) return 0;
   const eligible = state.hosts.filter((host) => isActive(host) && !excludedHosts(spec).includes(host.id));
-  return misplacedTasks(eligible.map(({ id }) => fresh.filter(({ NodeID }) => NodeID === id).length));
+  return misplacedTasks(eligible.map(taskCounter(fresh)));
+}
+
+function taskCounter(tasks: readonly Task[]): (host: SwarmHost) => number {
+  return ({ id }) => tasks.filter(({ NodeID }) => NodeID === id).length;
 }
 
 function appServices({ services }: SwarmState): Service[] {

@@ -19,6 +19,7 @@ import {
   suggest,
   type Workload,
 } from '@rollcall/deploy';
+import { otherChange } from '@rollcall/deploy/internal';
 import { applyBalancers, balancerNames, replaceBalancers } from './balancers.ts';
 import { configureSwarm, pruneSwarm, removeFromSwarm } from './cluster.ts';
 import type { Act, SwarmContext } from './context.ts';
@@ -55,9 +56,7 @@ export function swarmScheduler(desired: DesiredApp, observed: SwarmObservation, 
     prepare() {
       if (desired.drainedHost) return [planHostDrain(desired.drainedHost, state, act)];
       if (!settings) return [];
-      const additions = newHosts(state.hosts).map(
-        ({ name }): Change => ({ kind: 'other', action: 'add', subject: `the host ${name}`, details: [] }),
-      );
+      const additions = newHosts(state.hosts).map(({ name }) => otherChange('add', `the host ${name}`));
       return [
         ...steps('configure', (context) => configureSwarm(settings, context)),
         ...announced(additions, steps('admit hosts', admitHosts)),
@@ -115,14 +114,7 @@ export function swarmScheduler(desired: DesiredApp, observed: SwarmObservation, 
       const uneven = unevenServices(state).map((spec) => nodeSpec(spec)?.service);
       const moves = (desired.workloads ?? [])
         .filter((each) => takes(each) && each.count > 0 && uneven.includes(each.service))
-        .map(
-          ({ service }): Change => ({
-            kind: 'other',
-            action: 'spread',
-            subject: service,
-            details: ['evenly over the hosts'],
-          }),
-        );
+        .map(({ service }) => otherChange('spread', service, 'evenly over the hosts'));
       return [...announced(moves, steps('spread nodes', spreadNodes)), ...steps('prune', pruneSwarm)];
     },
     teardown: (keepsCertificates) => ({

@@ -1,5 +1,7 @@
 /** Watches containers that are not nodes. Docker's DNS resolves a container's name only while it runs. */
+
 import { Resolver } from 'node:dns/promises';
+import { SLOW_LOOP } from '../judge/crashes.ts';
 import type { PlainService } from '../protocol.ts';
 import type { SeenContainer } from './observation.ts';
 import { type ProbeResult, probe } from './probe.ts';
@@ -14,7 +16,7 @@ const SAMPLE_INTERVAL_MS = 500;
 /** An idle Docker restarts a container between two samples, so one that has started recently gets this many times more. */
 const RECENT_SAMPLES = 10;
 /** A start is recent for this many checks, which is the longest time between the exits of a crash loop. */
-const RECENT_CHECKS = 90;
+const RECENT_CHECKS = SLOW_LOOP.within / (SLOW_LOOP.crashes - 1);
 /** These take longer than the minute for which Docker may delay a restart. */
 const SAMPLES_AFTER_EXIT = 300;
 /** A frozen MySQL counts the queued probes once it continues. This keeps those of a year below its limit of 100. */

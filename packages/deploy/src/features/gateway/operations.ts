@@ -4,7 +4,6 @@ import { runtimeOf } from '../../execute/gateway/containers.ts';
 import { withTable } from '../../execute/gateway/read.ts';
 import { ownRuntime } from '../../execute/gateway/runtime.ts';
 import { ensureHelper, portHolder } from '../../execute/helpers.ts';
-import { exclusively } from '../../execute/server-lock.ts';
 import type { StepContext } from '../../execute/step-context.ts';
 import { type DesiredContainer, portsOf } from '../../model/container.ts';
 import {
@@ -19,6 +18,7 @@ import { portHolders } from '../../model/port-holders.ts';
 import type { DesiredApp } from '../../plan/desired.ts';
 import type { Cluster } from '../../state/cluster.ts';
 import type { DeployContext } from '../../state/context.ts';
+import { exclusively } from '../../state/context.ts';
 import { withoutApp } from '../../state/gateway/ownership.ts';
 import type { GatewayState, SharedPorts } from '../../state/gateway/sharing.ts';
 import { allHolders, firstBalancer, gatewayFor, imageConfigOf, neighbor } from '../../state/gateway/site.ts';

@@ -1,4 +1,5 @@
 import type { Expected } from '@rollcall/monitor';
+import { containersOf } from '@rollcall/monitor/internal';
 import type { FoundContainer } from '../../model/container.ts';
 import { plainContainers } from '../../model/labels.ts';
 import type { Cluster } from '../../state/cluster.ts';
@@ -17,13 +18,11 @@ export function newBlindSpots(before: Cluster, after: Cluster, expected: Expecte
   return [...new Set(created.flatMap((each) => blindSpot(each, after, expected) ?? []))];
 }
 
-function blindSpot(container: FoundContainer, cluster: Cluster, { services }: Expected): string | undefined {
+function blindSpot(container: FoundContainer, cluster: Cluster, expected: Expected): string | undefined {
   const { id, service, spec } = container;
   if (!isReachable(container, cluster))
     return `${service} is not monitored, because it shares no network with the monitor`;
-  const target = services
-    .flatMap((each) => ('containers' in each ? each.containers : []))
-    .find((each) => each.id === id);
+  const target = containersOf(expected).find((each) => each.id === id);
   if (!target) return undefined;
   if (target.ports.length === 0 || target.ports.includes(MYSQL_PORT))
     return `the monitor reports when ${service} exits, but not when it hangs or is unhealthy`;

@@ -2,8 +2,7 @@
 
 import { connectProgram } from '../../engine/balancer-programs.ts';
 import type { ContainerHealth, ContainerLife } from '../../engine/engine.ts';
-import { execProgram } from '../../engine/exec-program.ts';
-import { nodeArguments } from '../../engine/node-program.ts';
+import { execProgram, nodeArguments } from '../../engine/exec-program.ts';
 import { type FoundContainer, liveBalancers } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
 import { runsImageServer } from '../../model/finishing.ts';

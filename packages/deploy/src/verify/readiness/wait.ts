@@ -195,3 +195,9 @@ function shortened(why: string): string {
   const [reason = ''] = why.split('. ');
   return reason.length > MAX_REASON ? `${reason.slice(0, MAX_REASON - 1)}…` : reason;
 }
+
+/** The names of the app nodes that are ready now, which must also be ready with a new balancer. */
+export async function servingNodes(context: DeployContext): Promise<string[]> {
+  const nodes = (await context.read()).containers.filter(({ role }) => role === 'backend');
+  return (await readyNow(nodes, context)).map(({ node }) => node);
+}

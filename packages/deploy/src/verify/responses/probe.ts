@@ -3,8 +3,7 @@
 import * as v from 'valibot';
 import { requestProgram, type SentRequest } from '../../engine/balancer-programs.ts';
 import type { Engine } from '../../engine/engine.ts';
-import { execProgram } from '../../engine/exec-program.ts';
-import { nodeArguments } from '../../engine/node-program.ts';
+import { execProgram, nodeArguments } from '../../engine/exec-program.ts';
 import { type Environment, type FoundContainer, isLive } from '../../model/container.ts';
 import { readStatus } from '../../state/node-status.ts';
 import { probeRequest } from './probe-plan.ts';
