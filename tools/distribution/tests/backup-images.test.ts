@@ -1,4 +1,5 @@
 /** Follows the images of the backup nodes and the monitor on a server, from the first deploy to their removal. */
+
 import { writeFile } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
 import {
@@ -77,7 +78,10 @@ describe.each([false, true])('with swarm: %s', (swarm) => {
 
   beforeAll(async () => {
     stage = await Stage.open('backup-images');
-    server = await RemoteServer.start(stage, { dataDirectory: await stage.directory() });
+    server = await RemoteServer.start(stage, {
+      dataDirectory: await stage.directory(),
+      images: ['rollcall/haproxy:latest', 'rollcall/runtime:latest'],
+    });
     image = await stage.image('db', database('one'));
     terminal = await Terminal.withCli(await stage.directory(), {
       DOCKER_CONFIG: dirname(dirname(await dockerTool('docker-compose'))),

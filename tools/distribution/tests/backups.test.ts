@@ -40,19 +40,19 @@ test('an ordinary deploy involves neither the backup nodes nor the repository', 
   expect(plan.match(/^ {2}.*/gm)).toEqual(['  replace  web  1 node; environment: VERSION']);
 });
 
-test('the snapshots outlive the app and its volumes', async () => {
-  expect(await app.rollcall('down --volumes --yes')).toMatch(/exit 0\n$/);
-  expect(await app.terminal.run(`docker volume ls -qf name=rollcall.backup.${app.name}`)).toBe('');
-  expect(await app.snapshots('db')).toMatchObject([{ reason: 'manual' }, { reason: 'deploy' }]);
-});
-
 test("a backup removes the lock that another service's killed backup has left", async () => {
   const leaveLock = `mkfifo /tmp/input; /opt/rollcall/bin/restic --repo /rollcall/repository --no-cache key passwd --new-password-file /tmp/input &
     until ls /rollcall/repository/locks | grep -qxE "[0-9a-f]+"; do sleep 0.05; done; kill -9 $!; wait`;
   await app.terminal.run(
-    `rollcall exec backup-web -- env 'RESTIC_PASSWORD=backup-$ecret' sh -c '${leaveLock}' < /dev/null`,
+    `rollcall exec backup-db -- env 'RESTIC_PASSWORD=backup-$ecret' sh -c '${leaveLock}' < /dev/null`,
   );
   expect(await app.restic('list locks --no-lock')).not.toBe('');
-  expect(await app.rollcall('backup db')).toMatch(/exit 0\n$/);
+  expect(await app.rollcall('backup web')).toMatch(/exit 0\n$/);
   expect(await app.restic('list locks --no-lock')).toBe('');
+});
+
+test('the snapshots outlive the app and its volumes', async () => {
+  expect(await app.rollcall('down --volumes --yes')).toMatch(/exit 0\n$/);
+  expect(await app.terminal.run(`docker volume ls -qf name=rollcall.backup.${app.name}`)).toBe('');
+  expect(await app.snapshots('db')).toMatchObject([{ reason: 'manual' }, { reason: 'deploy' }]);
 });

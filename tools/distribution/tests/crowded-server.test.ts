@@ -1,4 +1,5 @@
 /** Several apps and a preview on a server with Docker's default address pools, over SSH. */
+
 import { mkdir, writeFile } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
 import {
@@ -7,6 +8,7 @@ import {
   outerEnvironment,
   RemoteServer,
   request,
+  SERVER_IMAGES,
   Stage,
   until,
 } from '@rollcall/testkit';
@@ -31,11 +33,10 @@ beforeAll(async () => {
   const [image, compose, started] = await Promise.all([
     stage.nodeImage(),
     dockerTool('docker-compose'),
-    RemoteServer.start(stage, { ports: [80] }),
+    RemoteServer.start(stage, { ports: [80], images: SERVER_IMAGES }),
   ]);
   server = started;
-  const names = [image, 'rollcall/runtime', 'rollcall/haproxy', 'rollcall/webapp'];
-  await server.load(await stage.docker.getImages({ names }));
+  await server.load(await stage.docker.getImage(image).get());
   terminal = await Terminal.withCli(await stage.directory(), {
     DOCKER_CONFIG: dirname(dirname(compose)),
     PATH: [server.bin, outerEnvironment()['PATH'], dirname(await dockerCommand())].join(delimiter),

@@ -1,10 +1,19 @@
 /** Deploys as a CI job does: from a new checkout, with an engine that has no images and no build cache. */
+
 import { execFile } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { entriesOf } from '@rollcall/docker';
-import { AMPLE_TIME, dockerTool, hostImage, NestedEngine, request, Stage } from '@rollcall/testkit';
+import {
+  AMPLE_TIME,
+  dockerTool,
+  hostImage,
+  NestedEngine,
+  request,
+  SERVER_IMAGES,
+  Stage,
+} from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { newestEngineOptions } from './newest-engine.ts';
 import { workspace } from './packed.ts';
@@ -28,10 +37,11 @@ let busybox: Buffer;
 beforeAll(async () => {
   stage = await Stage.open('runner');
   [server, runner] = await Promise.all([
-    hostImage(stage).then((image) => NestedEngine.start(stage, { image, ports: [PORT] })),
+    hostImage(stage).then((image) =>
+      NestedEngine.start(stage, { image, ports: [PORT], images: SERVER_IMAGES }),
+    ),
     newestEngineOptions(stage).then((options) => NestedEngine.start(stage, options)),
   ]);
-  await server.load(await stage.docker.getImages({ names: ['rollcall/haproxy', 'rollcall/runtime'] }));
   const runtime = await server.client.createContainer({ Image: 'rollcall/runtime', Cmd: ['none'] });
   const entries = await entriesOf(await runtime.getArchive({ path: '/opt/rollcall/bin/busybox' }));
   busybox = Buffer.concat(entries.map(({ content }) => content));

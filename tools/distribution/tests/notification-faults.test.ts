@@ -43,8 +43,7 @@ beforeAll(async () => {
     stage.image('postgres', POSTGRES),
   ]);
   [server] = machines.all as [Machine];
-  const names = [image, 'rollcall/webapp', 'rollcall/backup', 'rollcall/monitor'];
-  await server.engine.load(await stage.docker.getImages({ names }));
+  await server.engine.load(await stage.docker.getImage(image).get());
   [app, inbox, repository] = await Promise.all([
     SwarmApp.open(stage, machines, COMPOSE_FILE),
     WebhookInbox.open(stage),

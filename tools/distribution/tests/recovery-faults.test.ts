@@ -2,7 +2,15 @@
 
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { POSTGRES, RemoteServer, ResticServer, request, Stage, until } from '@rollcall/testkit';
+import {
+  POSTGRES,
+  RemoteServer,
+  ResticServer,
+  request,
+  SERVER_IMAGES,
+  Stage,
+  until,
+} from '@rollcall/testkit';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { randomLetters, removeNamed } from './named.ts';
 import { type Operator, operatorOf } from './operator.ts';
@@ -35,10 +43,8 @@ beforeAll(async () => {
   ]);
   repository = await ResticServer.start(stage, { network, megabytes: 16 });
   const startServer = async () => {
-    const started = await RemoteServer.start(stage, { network, ports: [80] });
-    // This is faster than shipping them.
-    const names = ['haproxy', 'runtime', 'backup', 'monitor'].map((each) => `rollcall/${each}`);
-    await started.load(await stage.docker.getImages({ names: [...names, postgres] }));
+    const started = await RemoteServer.start(stage, { network, ports: [80], images: SERVER_IMAGES });
+    await started.load(await stage.docker.getImage(postgres).get());
     return started;
   };
   [old, server] = await Promise.all([

@@ -25,7 +25,7 @@ let first: SwarmOverview;
 
 beforeAll(async () => {
   stage = await Stage.open('swarm-commands');
-  machines = await SwarmMachines.start(stage, ['one', 'two']);
+  machines = await SwarmMachines.start(stage, ['one', 'two'], ['two']);
   [manager, worker] = machines.all as [Machine, Machine];
   app = await SwarmApp.open(stage, machines);
   await worker.startSshd(stage);

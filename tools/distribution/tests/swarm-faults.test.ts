@@ -23,7 +23,7 @@ let app: SwarmApp;
 
 beforeAll(async () => {
   stage = await Stage.open('swarm-faults');
-  machines = await SwarmMachines.start(stage, ['one', 'two', 'three']);
+  machines = await SwarmMachines.start(stage, ['one', 'two', 'three'], ['three']);
   [one, two, three] = machines.all as [Machine, Machine, Machine];
   app = await SwarmApp.open(stage, machines);
   await app.set({ NODES: '3' });

@@ -1,5 +1,5 @@
 import type { Stage } from '@rollcall/testkit';
-import { NestedEngine } from '@rollcall/testkit';
+import { NestedEngine, SERVER_IMAGES } from '@rollcall/testkit';
 
 /** The default port of the balancer in the compose and stack files. */
 const WEB_PORT = 8080;
@@ -12,7 +12,14 @@ export class SwarmHost {
 
   /** @param image from `hostImage` */
   static async start(stage: Stage, image: string, network: string, name: string): Promise<SwarmHost> {
-    const options = { image, network, hostname: name, aliases: [name], ports: [WEB_PORT, HTTPS_PORT] };
+    const options = {
+      image,
+      network,
+      hostname: name,
+      aliases: [name],
+      ports: [WEB_PORT, HTTPS_PORT],
+      images: SERVER_IMAGES,
+    };
     return new SwarmHost(await NestedEngine.start(stage, options), name);
   }
 

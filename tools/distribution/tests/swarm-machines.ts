@@ -1,6 +1,7 @@
 import {
   hostImage,
   NestedEngine,
+  SERVER_IMAGES,
   SSHD,
   SshServer,
   type Stage,
@@ -77,8 +78,12 @@ export class SwarmMachines {
   /** For PATH: has an `ssh` that can log in. */
   readonly bin: string;
 
-  /** The first machine gets Rollcall's images, which is faster than shipping them. The others still need that. */
-  static async start(stage: Stage, names: readonly string[]): Promise<SwarmMachines> {
+  /** @param bare the machines that lack Rollcall's images, for tests of their delivery */
+  static async start(
+    stage: Stage,
+    names: readonly string[],
+    bare: readonly string[] = [],
+  ): Promise<SwarmMachines> {
     const [options, image, network, sockets] = await Promise.all([
       newestEngineOptions(stage),
       hostImage(stage),
@@ -97,11 +102,10 @@ export class SwarmMachines {
         hostname: name,
         aliases: [`${name}.rollcall.test`],
         ports: [80, 443],
+        images: bare.includes(name) ? [] : SERVER_IMAGES,
         binds: [...options.binds, shared],
         flags: `${options.flags} --host unix://${SOCKETS}/${name}.sock`,
       });
-      if (index === 0)
-        await engine.load(await stage.docker.getImages({ names: ['rollcall/haproxy', 'rollcall/runtime'] }));
       return new Machine(name, engine, sockets);
     };
     const [sshd, ...machines] = await Promise.all([

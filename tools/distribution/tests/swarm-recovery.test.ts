@@ -24,8 +24,6 @@ services:
 volumes: { db: {} }
 `;
 
-const OWN_IMAGES = ['haproxy', 'runtime', 'backup', 'monitor', 'webapp'].map((each) => `rollcall/${each}`);
-
 test('a new Swarm gets the data, certificate and HTTPS secret of a lost one, and can restore again', async () => {
   const stage = await Stage.open('swarm-recovery');
   onTestFinished(() => stage.close());
@@ -36,8 +34,6 @@ test('a new Swarm gets the data, certificate and HTTPS secret of a lost one, and
     ResticServer.start(stage, { network: machines.network }),
     stage.image('postgres', POSTGRES),
     one.docker('swarm', 'init', '--dispatcher-heartbeat', '30s'),
-    // This is faster than shipping them.
-    stage.docker.getImages({ names: OWN_IMAGES }).then((archive) => two.engine.load(archive)),
   ]);
   onTestFinished(() => removeNamed(stage.docker, app.name));
   const sql = (query: string) => app.succeed(`exec db -- psql -U postgres -Atc '${query}'`);

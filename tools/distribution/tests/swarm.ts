@@ -1,6 +1,5 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { PassThrough } from 'node:stream';
 import { hostImage, request, Stage, until } from '@rollcall/testkit';
 import { workspace } from './packed.ts';
 import { SwarmHost } from './swarm-host.ts';
@@ -42,10 +41,8 @@ export class Swarm {
       const [image, network] = [await hostImage(stage), await stage.network()];
       const start = (host: string) => SwarmHost.start(stage, image, network, host);
       const [manager, worker] = await Promise.all([start('manager'), start('worker')]);
-      const archive = await stage.docker.getImages({ names: IMAGES });
       await Promise.all(
         [manager, worker].map(async ({ engine }) => {
-          await engine.load(archive.pipe(new PassThrough()));
           for (const each of IMAGES) await engine.client.getImage(each).tag({ repo: `${REGISTRY}/${each}` });
         }),
       );

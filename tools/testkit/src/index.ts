@@ -13,6 +13,7 @@ export { buildExample, copyExample, substituteImages } from './examples.ts';
 export { threeFreePorts } from './free-ports.ts';
 export { dockerCommand, dockerTool, newestDockerRoot } from './hosts/docker-tool.ts';
 export { hostImage, NestedEngine, type NestedEngineOptions, requireSuccess } from './hosts/nested-engine.ts';
+export { SERVER_IMAGES } from './hosts/prepared-images.ts';
 export { RemoteServer } from './hosts/remote-server.ts';
 export { SSHD, SshServer, untilListening } from './hosts/ssh-server.ts';
 export { collectorImage, LogCollector } from './log-collector.ts';

@@ -4,6 +4,7 @@ import type { ContainerOptions } from '../options.ts';
 import { withPackages } from '../packages.ts';
 import type { Stage } from '../stage.ts';
 import { until } from '../until.ts';
+import { preparedStore } from './prepared-images.ts';
 
 const ENGINE_PORT = 2375;
 /** Twice the default, because the engine and all of its containers share it. More would starve other tests. */
@@ -33,6 +34,7 @@ if test -e cgroup.controllers; then
   for process in $(cat cgroup.procs); do echo "$process" > processes/cgroup.procs || true; done
   sed 's/^/+/; s/ / +/g' cgroup.controllers > cgroup.subtree_control
 fi
+if test -d /prepared && test -z "$(ls /var/lib/docker)"; then cp -a /prepared/. /var/lib/docker; fi
 # As in the private engine: less CPU time for garbage collection.
 GOGC=400 exec dockerd --log-level warn --host unix:///var/run/docker.sock --host tcp://0.0.0.0:${ENGINE_PORT} --tls=false`;
 
@@ -43,6 +45,8 @@ export interface NestedEngineOptions extends Omit<ContainerOptions, 'cmd' | 'pri
   readonly dataDirectory?: string;
   /** Further arguments for dockerd. */
   readonly flags?: string;
+  /** Those of Rollcall's images that it has from the start. */
+  readonly images?: readonly string[];
 }
 
 /** @returns the name of an image with Debian's Docker, sshd and registry */
@@ -56,8 +60,32 @@ export class NestedEngine {
 
   static async start(
     stage: Stage,
-    { prepare = '', flags = '', ports = [], binds = [], dataDirectory, ...options }: NestedEngineOptions,
+    {
+      prepare = '',
+      flags = '',
+      ports = [],
+      binds: given = [],
+      images = [],
+      dataDirectory,
+      ...options
+    }: NestedEngineOptions,
   ): Promise<NestedEngine> {
+    const fill = async (directory: string) => {
+      const engine = await NestedEngine.start(stage, {
+        image: options.image,
+        prepare,
+        flags,
+        binds: given,
+        dataDirectory: directory,
+      });
+      await engine.load(await stage.docker.getImages({ names: images }));
+      await engine.container.stop();
+    };
+    const kind = flags.includes('containerd-snapshotter=true') ? 'containerd' : 'classic';
+    const binds =
+      images.length > 0
+        ? [...given, `${await preparedStore(stage, kind, images, fill)}:/prepared:ro`]
+        : given;
     const container = await stage.run({
       ...options,
       privileged: true,

@@ -22,7 +22,7 @@ export class RemoteServer {
     {
       ports = [],
       ...options
-    }: Pick<NestedEngineOptions, 'ports' | 'network' | 'aliases' | 'dataDirectory'> = {},
+    }: Pick<NestedEngineOptions, 'ports' | 'network' | 'aliases' | 'dataDirectory' | 'images'> = {},
   ): Promise<RemoteServer> {
     const engine = await NestedEngine.start(stage, {
       image: await hostImage(stage),

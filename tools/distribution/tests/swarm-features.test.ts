@@ -1,0 +1,123 @@
+/** Small apps that take turns on one Swarm of two hosts. */
+import { Stage, until } from '@rollcall/testkit';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { removeNamed } from './named.ts';
+import { SwarmApp, WEB_ONLY } from './swarm-app.ts';
+import { formSwarm, type Machine, SwarmMachines, untilHostIs } from './swarm-machines.ts';
+import { WebhookInbox } from './webhook-inbox.ts';
+
+/** A file makes the runs of one node wait. */
+const JOB = `services:
+  report:
+    image: rollcall/webapp
+    command: [sh, -c, "echo version \${VERSION}; while [ -e /tmp/hold ]; do touch /tmp/held; sleep 0.2; done"]
+    x-rollcall: { schedule: "*/5 * * * * *" }
+`;
+
+const UPLOADS = `services:
+  web:
+    image: rollcall/webapp
+    scale: 2
+    x-rollcall: { route: /, port: 3000, check: /health }
+volumes: { uploads: {} }
+`;
+
+let stage: Stage;
+let machines: SwarmMachines;
+let manager: Machine;
+let worker: Machine;
+
+beforeAll(async () => {
+  stage = await Stage.open('swarm-features');
+  machines = await SwarmMachines.start(stage, ['one', 'two']);
+  [manager, worker] = machines.all as [Machine, Machine];
+  await formSwarm(manager, worker);
+});
+
+afterAll(() => stage?.close());
+
+async function openApp(composeFile: string): Promise<SwarmApp> {
+  const app = await SwarmApp.open(stage, machines, composeFile);
+  onTestFinished(async () => {
+    await app.run('down --volumes --yes');
+    await removeNamed(stage.docker, app.name);
+  });
+  await app.configure({});
+  return app;
+}
+
+test('on a Swarm, a job runs on the manager, and a deploy lets its run finish', async () => {
+  const app = await openApp(JOB);
+  expect(await app.succeed('deploy --watch 0')).toContain('it has a schedule');
+  expect((await app.ps()).hostsOf('report')).toEqual(['one']);
+
+  await app.succeed("exec report -- sh -c 'touch /tmp/hold; until [ -e /tmp/held ]; do sleep 0.2; done'");
+  await app.set({ VERSION: '2' });
+  const deploying = app.succeed('deploy --watch 0');
+  const markers = async () => (await manager.docker('ps', '-aq', '--filter', 'name=renamed')).trim();
+  await Promise.race([deploying, until('the old node to leave', markers, { accept: Boolean })]);
+  expect(await app.succeed('ps --json')).toMatch(/"leaving": ?\[/);
+  expect(await app.succeed('logs report')).not.toContain('version 2');
+  await manager.docker('exec', `${app.name}-report1`, 'rm', '/tmp/hold');
+  await deploying;
+  expect(await markers()).toBe('');
+
+  expect(await app.succeed('jobs report --run')).toContain('succeeded');
+  expect(await app.succeed('logs report')).toContain('version 2');
+  expect(await app.succeed('jobs report')).not.toMatch(/interrupted|failed|Problems/);
+}, 1_500_000);
+
+test("the uploads of a Swarm's tasks are marked, and move into a new volume from every host", async () => {
+  const app = await openApp(UPLOADS);
+  await app.succeed('deploy --watch 0');
+  for (const [index, machine] of machines.all.entries()) {
+    const task = await machine.docker(
+      'ps',
+      '-q',
+      '-f',
+      'label=rollcall.service=web',
+      '-f',
+      'label=rollcall.role',
+    );
+    await machine.docker(
+      'exec',
+      '-u0',
+      task.trim(),
+      'sh',
+      '-c',
+      `mkdir /uploads; echo photo${index} > /uploads/${index}.jpg`,
+    );
+  }
+  expect(await app.succeed('restart web --dry-run')).toContain(
+    'web loses the data outside its volumes: files in /uploads',
+  );
+
+  await app.configure({}, { services: { web: { volumes: ['uploads:/uploads'] } } });
+  expect(await app.succeed('deploy --watch 0')).not.toContain('loses');
+  expect(await app.succeed('exec web -- cat /uploads/0.jpg /uploads/1.jpg')).toContain('photo0\nphoto1\n');
+}, 1_500_000);
+
+test('on a Swarm, commands cause no alerts, and a lost host is one problem until it returns', async () => {
+  const [app, inbox] = await Promise.all([openApp(WEB_ONLY), WebhookInbox.open(stage)]);
+  await app.configure({}, { cluster: { notify: { url: inbox.url, heartbeat: inbox.url, interval: '2s' } } });
+  for (const VERSION of ['1', '2']) {
+    await app.set({ VERSION });
+    await app.succeed('deploy --watch 0');
+    await inbox.expect(/^succeeded deploy: The deploy of web finished/);
+  }
+  expect((await app.ps()).hostsOf('monitor')).toEqual(['one']);
+  await app.succeed('drain --host two');
+  await inbox.expectSilence();
+  await app.succeed('drain --host two --undo');
+
+  await worker.dropping(['--source', await manager.address()], async () => {
+    await inbox.expect(/^firing host: 1 of 2 hosts is down: two.$/);
+    await untilHostIs('down', manager, worker);
+    await app.succeed('scale 1');
+    await inbox.expectSilence();
+    expect(await app.succeed('ps')).toMatch(/Problems\n {2}1 of 2 hosts is down: two.*\n {4}two: it is down/);
+  });
+  await inbox.expect(/^resolved host/);
+  await app.succeed('down --yes');
+  await inbox.expect();
+}, 1_800_000);
