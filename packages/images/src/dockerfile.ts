@@ -20,7 +20,9 @@ const VARIABLE = /\$+(?:(\w+)|\{(\w+)(?::?([-+])([^{}]*))?\})/g;
 
 /** Omits comments, line continuations and here-documents. */
 export function instructionsOf(dockerfile: string): Instruction[] {
-  const parsed = DockerfileParser.parse(dockerfile.replaceAll('\r\n', '\n'));
+  // The library takes an indented comment in a continued line for arguments.
+  const text = dockerfile.replaceAll('\r\n', '\n').replace(/^[ \t]*(#(?![ \t]*escape[ \t]*=).*)?\n/gim, '');
+  const parsed = DockerfileParser.parse(text);
   return parsed.getInstructions().flatMap((instruction) => {
     // The library ignores quotes, both when it splits arguments and when it looks for here-documents.
     const flags = instruction instanceof ModifiableInstruction ? instruction.getFlags() : [];
