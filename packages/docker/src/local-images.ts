@@ -37,7 +37,7 @@ export async function withLocalImages<T>(
   const temporary: string[] = [];
   const localName = async ({ image, Id, Architecture }: (typeof inspected)[number]) => {
     if (!hasContainerdStore(info) && Architecture === Arch && !image.startsWith('sha256:')) return image;
-    const tag = `${now}-${randomBytes(6).toString('hex')}`;
+    const tag = temporaryTag(now);
     await docker.getImage(Id).tag({ repo: REPOSITORY, tag });
     temporary.push(`${REPOSITORY}:${tag}`);
     return `${REPOSITORY}:${tag}`;
@@ -48,7 +48,7 @@ export async function withLocalImages<T>(
     return await build(names);
   } finally {
     for (const name of temporary) await docker.getImage(name).remove({ noprune: true });
-    if (temporary.length > 0) await removeAbandonedTags(docker, now).catch(() => undefined);
+    if (temporary.length > 0) await removeAbandonedTags(docker, now, REPOSITORIES).catch(() => undefined);
   }
 }
 
@@ -57,11 +57,16 @@ export function hasContainerdStore({ DriverStatus }: { readonly DriverStatus?: u
   return JSON.stringify(DriverStatus ?? []).includes('io.containerd.snapshotter');
 }
 
-/** An interrupted build leaves its temporary tags, which would keep their images forever. */
-async function removeAbandonedTags(docker: Docker, now: number): Promise<void> {
-  const images = await docker.listImages({ filters: { reference: REPOSITORIES } });
+/** @param now the engine's time */
+export function temporaryTag(now: number): string {
+  return `${now}-${randomBytes(6).toString('hex')}`;
+}
+
+/** An interrupted command leaves its temporary tags, which would keep their images forever. */
+export async function removeAbandonedTags(docker: Docker, now: number, reference: string[]): Promise<void> {
+  const images = await docker.listImages({ filters: { reference } });
   for (const tag of images.flatMap(({ RepoTags }) => RepoTags ?? [])) {
-    const [, createdAt] = /rollcall-finished:(\d+)-/.exec(tag) ?? [];
+    const [, createdAt] = /rollcall-(?:finished|sending):(\d+)-/.exec(tag) ?? [];
     if (now - Number(createdAt) > ABANDONED_AFTER_MS) await docker.getImage(tag).remove();
   }
 }

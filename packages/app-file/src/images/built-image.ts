@@ -24,7 +24,7 @@ export async function prepareBuiltImage(
   });
   if ((await engine.imageId(name)) !== undefined) return { name, config, cleanUp };
   if (builder === engine) return pending(undefined, () => engine.tagImage(id, name));
-  const ship = () => shipImage({ from: builder, to: engine, id, name, title: image }, host);
+  const ship = () => shipImage({ from: builder, to: engine, id, name, title: image, isBuild: true }, host);
   if (site.isPreview || !namesRegistry(image)) return pending(`send ${image}`, ship);
   return pending(`push and pull ${image}`, async () => {
     const reference = withTag(image);

@@ -18,12 +18,17 @@ export async function withSavedImage(
   }: { readonly from: Engine; readonly id: string; readonly signal: AbortSignal | undefined },
   use: (image: SavedImage, directory: string) => Promise<void>,
 ): Promise<void> {
+  await withDirectory(async (directory) => use(await unpack(from, id, directory, signal), directory));
+}
+
+/** @throws CliError `FILE_UNFIT` */
+export async function withDirectory<T>(use: (directory: string) => Promise<T>): Promise<T> {
   const directory = await mkdtemp(join(tmpdir(), 'rollcall-image-')).catch(unwritable);
   const removeDirectory = () => rmSync(directory, { recursive: true, force: true, maxRetries: 2 });
   // After Ctrl-C, the process exits without waiting for this function.
   process.once('exit', removeDirectory);
   try {
-    await use(await unpack(from, id, directory, signal), directory);
+    return await use(directory);
   } finally {
     process.off('exit', removeDirectory);
     removeDirectory();

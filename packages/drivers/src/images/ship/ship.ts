@@ -1,13 +1,15 @@
 /** Copies an image from one engine to another without a registry. */
+
 import { createHash } from 'node:crypto';
 import { CliError, type Engine, shortName } from '@rollcall/deploy';
-import type { SavedImage } from '@rollcall/docker';
+import type { Docker, SavedImage } from '@rollcall/docker';
+import { readLayerSizes, writeLayerSizes } from './layer-sizes.ts';
 import { countSharedLayers, type Part, planParts } from './plan.ts';
-import { withSavedImage } from './saved-image.ts';
+import { withDirectory, withSavedImage } from './saved-image.ts';
 import { Upload, type UploadHost } from './upload.ts';
 
 export interface Shipment {
-  readonly from: Engine;
+  readonly from: Engine & { readonly docker?: Docker };
   readonly to: Engine;
   /** The image on `from`. */
   readonly id: string;
@@ -15,6 +17,8 @@ export interface Shipment {
   readonly name: string;
   /** Its name in messages. */
   readonly title: string;
+  /** A build, whose successors will be sent under the same title. */
+  readonly isBuild?: boolean;
 }
 
 /**
@@ -29,21 +33,47 @@ export async function shipImage(shipment: Shipment, host: UploadHost): Promise<v
   const listing = to.imageLayers();
   // A failure is reported once the image is saved.
   listing.catch(() => undefined);
+  const send = async (image: SavedImage) => {
+    const isSent = await sendMissing(image, await listing, shipment, host);
+    if (isSent && shipment.isBuild) await writeLayerSizes(title, image);
+    return isSent;
+  };
+  const sendUpperLayers = async (directory: string) => {
+    const image = await upperLayers(shipment, listing, directory, host);
+    return image !== undefined && (await send(image));
+  };
   try {
-    await withSavedImage({ from, id, signal: host.signal }, async (image) =>
-      sendMissing(image, await listing, shipment, host),
-    );
+    if (shipment.isBuild && (await withDirectory(sendUpperLayers))) return;
+    await withSavedImage({ from, id, signal: host.signal }, async (image) => void (await send(image)));
   } finally {
     host.progress.end();
   }
 }
 
+/** Reads only what the target lacks. @returns undefined if the whole image has to be saved instead */
+async function upperLayers(
+  { from, id, title }: Shipment,
+  listing: Promise<string[][]>,
+  directory: string,
+  { signal }: UploadHost,
+): Promise<SavedImage | undefined> {
+  if (!from.isLocal || !from.docker) return undefined;
+  // These engines have a loopback address of their own.
+  const { isDockerDesktop, isRootless } = await from.platform();
+  if (isDockerDesktop || isRootless) return undefined;
+  const { readUpperLayers } = await import('@rollcall/docker/internal');
+  const countSkipped = async (layers: readonly string[]) => countSharedLayers(layers, await listing);
+  const request = { id, directory, countSkipped, knownSizes: await readLayerSizes(title), signal };
+  return await readUpperLayers(from.docker, request).catch(() => void signal?.throwIfAborted());
+}
+
+/** @returns false if the target needs a layer that has no file */
 async function sendMissing(
   image: SavedImage,
   present: readonly string[][],
   { to, name, title }: Shipment,
   host: UploadHost,
-): Promise<void> {
+): Promise<boolean> {
   const { layers } = image;
   const shared = countSharedLayers(
     layers.map(({ diffId }) => diffId),
@@ -56,23 +86,28 @@ async function sendMissing(
   const upload = new Upload(to, title, layers.slice(shared), host);
   const repository = `rollcall-partial/${shortHash(title)}`;
   let loaded = '';
-  for (const part of parts) loaded = await sendPart(image, part, repository, upload, to);
+  for (const part of parts) {
+    const sent = await sendPart(image, part, repository, upload, to);
+    if (sent === undefined) return false;
+    loaded = sent;
+  }
   const [listed] = await Promise.all([to.images(), to.tagImage(loaded, name)]);
   // This includes what interrupted transfers of earlier versions have left.
   for (const partial of listed.flatMap(({ names }) => names)) {
     if (shortName(partial).startsWith(`${repository}:`)) await to.removeUnusedImage(partial);
   }
   upload.finish(layers.length);
+  return true;
 }
 
-/** @returns the name of the image that ends with this part */
+/** @returns the name of the image that ends with this part; undefined if that takes a layer that has no file */
 async function sendPart(
   whole: SavedImage,
   { start, end }: Part,
   repository: string,
   upload: Upload,
   to: Engine,
-): Promise<string> {
+): Promise<string | undefined> {
   // The Docker client is slow to load, so it is imported on demand.
   const { layerArchive, lowerLayers } = await import('@rollcall/docker');
   const image = end === whole.layers.length ? whole : lowerLayers(whole, end);
@@ -86,6 +121,7 @@ async function sendPart(
     if (start === 0 || !(error instanceof CliError && error.code === 'ENGINE_FAILED')) throw error;
   }
   // The omitted layers were removed in the meantime, or the containerd store has them in another compression.
+  if (image.layers.some(({ file }) => !file)) return undefined;
   await send(0);
   return name;
 }
