@@ -14,21 +14,19 @@ export interface Instruction {
 }
 
 const WORD = /(?:"[^"]*"|'[^']*'|\S)+/g;
-const HEREDOC = /^\d*<<-?(["']?)([^<]+)\1$/;
+const HEREDOC = /^<<-?(["']?)([^<]+)\1$/;
 /** Compose doubles the dollar signs of an inline Dockerfile. */
 const VARIABLE = /\$+(?:(\w+)|\{(\w+)(?::?([-+])([^{}]*))?\})/g;
 
 /** Omits comments, line continuations and here-documents. */
 export function instructionsOf(dockerfile: string): Instruction[] {
-  // The library takes an indented comment in a continued line for arguments.
-  const text = dockerfile.replaceAll('\r\n', '\n').replace(/^[ \t]*(#(?![ \t]*escape[ \t]*=).*)?\n/gim, '');
-  const parsed = DockerfileParser.parse(text);
+  const parsed = DockerfileParser.parse(normalized(dockerfile));
   return parsed.getInstructions().flatMap((instruction) => {
     // The library ignores quotes, both when it splits arguments and when it looks for here-documents.
     const flags = instruction instanceof ModifiableInstruction ? instruction.getFlags() : [];
     const [line = '', ...body] = [...flags, instruction.getArgumentsContent()].join(' ').split('\n');
     const all = [...(line.match(WORD) ?? [])];
-    const delimiter = body.at(-1)?.trim();
+    const delimiter = instruction.getTextContent().split('\n').at(-1)?.trim();
     const isDocument = all.some((word) => HEREDOC.exec(word)?.[2] === delimiter);
     const swallowed = body.length > 0 && !isDocument ? instructionsOf(body.join('\n')) : [];
     const isDeferred = instruction.getKeyword() === 'ONBUILD';
@@ -37,6 +35,14 @@ export function instructionsOf(dockerfile: string): Instruction[] {
     const words = all.slice(start).filter((word) => !HEREDOC.test(word));
     return [{ keyword, flags: all.slice(0, start), words, isDeferred }, ...swallowed];
   });
+}
+
+/** The library misreads indented comments in a continued line, and `<< EOF`: https://github.com/rcjsuen/dockerfile-ast/issues/120 */
+function normalized(dockerfile: string): string {
+  const text = dockerfile.replace(/^\uFEFF|\r(?=\n)/g, '');
+  const [directives = ''] = /^(?:[ \t]*#[ \t]*(?:syntax|escape|check)[ \t]*=.*\n)*/i.exec(text) ?? [];
+  const rest = text.replace(/^[ \t]*(#.*)?\n/gm, '').replace(/(?<=\s)\d?(<<-?)[ \t]*(?=["']?[a-z_])/gi, '$1');
+  return `${/escape\s*=\s*`/i.test(directives) ? '# escape=`\n' : ''}${rest}`;
 }
 
 /** Removes the quotes of a word, and replaces its variables. */
