@@ -15,7 +15,15 @@ import { Suggestions } from './parser/suggestions.ts';
  * @returns the exit code; errors have been written to `host.stderr`
  */
 export async function rollcall(words: readonly string[], given: CustomHost): Promise<number> {
-  const host: Host = { ...given, connect: async () => withDefaults(await given.connect()) };
+  // These may be getters of a class.
+  const { stdout, stderr, signal } = given;
+  const host: Host = {
+    ...given,
+    stdout,
+    stderr,
+    signal,
+    connect: async () => withDefaults(await given.connect()),
+  };
   const suggestions = new Suggestions(words);
   try {
     const parsed = await parseCommandLine(words, host);

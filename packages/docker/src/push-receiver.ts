@@ -10,6 +10,8 @@ import { pipeline } from 'node:stream/promises';
 
 export const PUSH_REPOSITORY = 'rollcall-sending';
 const ROUTE = new RegExp(`^/v2/${PUSH_REPOSITORY}/(blobs/uploads|blobs|manifests)/([^/]*)$`);
+/** An engine on another machine may never get a response to its connection. */
+const CONTACT_TIMEOUT_MS = 10_000;
 
 interface Upload {
   readonly file: string;
@@ -26,6 +28,9 @@ export class PushReceiver {
   readonly wanted = new Set<string>();
   /** By digest, and a manifest also by its tag. */
   readonly received = new Map<string, { readonly file: string; readonly size: number }>();
+  readonly #contact = new AbortController();
+  /** Aborted if nothing connects in time. */
+  readonly unreached = this.#contact.signal;
   readonly #uploads = new Map<string, Upload>();
   readonly #directory: string;
   readonly #server = createServer({ requestTimeout: 0 }, (request, response) =>
@@ -43,6 +48,8 @@ export class PushReceiver {
   /** @returns the repository to push to */
   async listen(): Promise<string> {
     await once(this.#server.listen(0, '127.0.0.1'), 'listening');
+    const timeout = setTimeout(() => this.#contact.abort(), CONTACT_TIMEOUT_MS);
+    for (const event of ['connection', 'close']) this.#server.once(event, () => clearTimeout(timeout));
     return `127.0.0.1:${(this.#server.address() as AddressInfo).port}/${PUSH_REPOSITORY}`;
   }
 

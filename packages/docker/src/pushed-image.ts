@@ -67,11 +67,9 @@ export async function readUpperLayers(
   const now = Date.parse(info.SystemTime);
   const [repo, tag] = [await receiver.listen(), temporaryTag(now)];
   const tagged = docker.getImage(`${repo}:${tag}`);
+  const abortSignal = AbortSignal.any([receiver.unreached, ...(signal ? [signal] : [])]);
   const push = async () => {
-    const problem = await progressError(
-      docker,
-      await tagged.push({ authconfig: {}, ...(signal && { abortSignal: signal }) }),
-    );
+    const problem = await progressError(docker, await tagged.push({ authconfig: {}, abortSignal }));
     if (problem !== undefined) throw new Error(problem);
     const manifest = await manifestOf(tag, Architecture, receiver);
     const missing = [manifest.config, ...manifest.layers.slice(skipped)].filter(
@@ -98,7 +96,8 @@ export async function readUpperLayers(
     return { config: await readFile(fileOf(manifest.config.digest, receiver)), layers };
   } finally {
     receiver.close();
-    await tagged.remove({ noprune: true });
+    // A tag that stays is removed with the abandoned ones.
+    await tagged.remove({ noprune: true }).catch(() => undefined);
     await removeAbandonedTags(docker, now, [`*/${PUSH_REPOSITORY}`]).catch(() => undefined);
   }
 }

@@ -65,7 +65,7 @@ export async function ensureHelper(
   try {
     for (const endpoint of helper.endpoints.filter(({ network }) => !joined.includes(network)))
       await engine.connect(endpoint.network, id, endpoint);
-    if (kept?.state !== 'running') await engine.start(id);
+    await engine.start(id);
     return id;
   } catch (error) {
     if (!kept) await engine.remove(id);

@@ -1,7 +1,7 @@
 /** Completes an engine that another program implements. New members of `Engine` must be optional, or get a default here. */
 
+import { isDeepStrictEqual } from 'node:util';
 import {
-  CliError,
   type Endpoint,
   type Engine,
   type HostFiles,
@@ -28,6 +28,8 @@ const HOST_FILES: readonly (keyof HostFiles)[] = [
   'writtenFile',
 ];
 
+const DOCKER_ADDRESS = /^(unix|npipe|tcp|ssh):/;
+
 type Optional<T, Key extends keyof T> = Omit<T, Key> & Partial<Pick<T, Key>>;
 
 /** The optional members default to those of the Docker API at `host`. */
@@ -37,7 +39,7 @@ export interface CustomEngine
     'volumes' | 'createNetwork' | 'connect'
   > {
   readonly volumes: Optional<VolumeStore, 'list'>;
-  /** @param definition a string is an IPv6 subnet. An engine without `networks` gets no third argument. */
+  /** @param definition a string is an IPv6 subnet. An engine without `networks` gets only that form. */
   createNetwork(
     name: string,
     labels: Readonly<Record<string, string>>,
@@ -56,16 +58,18 @@ export function withDefaults(custom: CustomEngine): Engine {
     return custom as Engine;
   let connecting: Promise<Engine> | undefined;
   const docker = () => (connecting ??= connectTo(custom.host));
-  /** Every command lists these, also on an engine that has no Docker API. */
+  /** Every command lists these, also on an engine whose `host` is no address of Docker. */
   const listed = <T>(list: (engine: Engine) => Promise<T[]>) =>
-    docker().then(list, (error: unknown) => (error instanceof CliError ? [] : Promise.reject(error)));
+    DOCKER_ADDRESS.test(custom.host) ? docker().then(list) : Promise.resolve([]);
   const list: VolumeStore['list'] = (label) => listed(({ volumes }) => volumes.list(label));
   const networking: Pick<Engine, 'networks' | 'createNetwork' | 'connect'> = {
     networks: () => listed((engine) => engine.networks()),
-    createNetwork: async (name, labels, definition) =>
-      definition
-        ? (await docker()).createNetwork(name, labels, definition)
-        : custom.createNetwork(name, labels),
+    async createNetwork(name, labels, definition = {}) {
+      const subnet = definition.pools?.[0]?.subnet;
+      const plain = subnet?.includes(':') ? { hasIpv6: true, pools: [{ subnet }] } : {};
+      if (isDeepStrictEqual(definition, plain)) await custom.createNetwork(name, labels, subnet);
+      else await (await docker()).createNetwork(name, labels, definition);
+    },
     connect: async (network, id, endpoint = {}) =>
       Object.keys(endpoint).every((key) => ['network', 'aliases'].includes(key))
         ? custom.connect(network, id, endpoint.aliases)

@@ -15,7 +15,6 @@ import { pullOnHosts } from './pull-job.ts';
 import { removeServices } from './wait.ts';
 
 vi.mock('../../../deploy/src/verify/readiness/wait.ts');
-vi.mock('../../../deploy/src/verify/readiness/wait.ts');
 vi.mock('../../../deploy/src/state/node-status.ts', () => ({
   readStatus: async () => ({}),
   balancerView: () => ({ servers: [{ up: true }] }),
