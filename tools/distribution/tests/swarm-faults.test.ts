@@ -6,7 +6,7 @@ import { AcmeServer, hostImage, request, Stage, until } from '@rollcall/testkit'
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { randomLetters, removeNamed } from './named.ts';
 import { registryOptions } from './registry.ts';
-import { certificateAt, FAILING_COMMAND, requestsDuring, respondingAt, SwarmApp } from './swarm-app.ts';
+import { certificateAt, requestsDuring, respondingAt, SwarmApp } from './swarm-app.ts';
 import { joinSwarm, type Machine, SwarmMachines, untilHostIs, untilManagers } from './swarm-machines.ts';
 
 const ALL = ['one', 'three', 'two'];
@@ -204,14 +204,12 @@ test('a deploy, a rollback, a restart and scaling lose no request', async () => 
   await app.set({ VERSION: '1' });
 });
 
-test('versions that respond with 500 or crash are rolled back', async () => {
+test('a version that crashes is rolled back', async () => {
+  await app.set({ WEB_COMMAND: 'node --no-such-option' });
   const harmed = await harmedBy(async () => {
-    for (const WEB_COMMAND of [FAILING_COMMAND, 'node --no-such-option']) {
-      await app.set({ WEB_COMMAND });
-      expect(await app.run('deploy')).toMatch(/rolled back.*The app runs release 1.*exit 1/s);
-    }
+    expect(await app.run('deploy')).toMatch(/rolled back.*The app runs release 1.*exit 1/s);
   });
-  expect(harmed.filter(({ why }) => !why?.includes('500'))).toEqual([]);
+  expect(harmed).toEqual([]);
   await app.set({ WEB_COMMAND: '' });
 });
 

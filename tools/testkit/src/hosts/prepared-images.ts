@@ -43,6 +43,8 @@ export async function preparedStore(
     const scratch = await mkdtemp(`${store}-`);
     try {
       await fill(scratch);
+      if (existsSync(join(scratch, 'vfs')))
+        throw new Error(`Docker cannot use overlay2 in ${parent}. Move the clone to another file system.`);
       await keepOnly(scratch, (name) => STORE_DIRECTORIES.includes(name));
       // Another test file may have been faster.
       await rename(scratch, store).catch((error: unknown) => existsSync(store) || Promise.reject(error));
