@@ -30,7 +30,7 @@ export class PushReceiver {
   readonly received = new Map<string, { readonly file: string; readonly size: number }>();
   readonly #contact = new AbortController();
   /** Aborted if nothing connects in time. */
-  readonly unreached = this.#contact.signal;
+  readonly unreached: AbortSignal = this.#contact.signal;
   readonly #uploads = new Map<string, Upload>();
   readonly #directory: string;
   readonly #server = createServer({ requestTimeout: 0 }, (request, response) =>
