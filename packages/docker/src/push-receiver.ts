@@ -65,7 +65,8 @@ export class PushReceiver {
     const upload = this.#uploads.get(name);
     switch (`${request.method} ${kind}`) {
       case 'HEAD blobs': {
-        const size = this.received.get(name)?.size ?? (this.wanted.has(name) ? undefined : 0);
+        // The classic store copies this size into its manifest, and would omit a 0.
+        const size = this.received.get(name)?.size ?? (this.wanted.has(name) ? undefined : 1);
         return size === undefined ? [404] : [200, { 'content-length': size, 'docker-content-digest': name }];
       }
       case 'POST blobs/uploads': {
