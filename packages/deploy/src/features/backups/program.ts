@@ -182,7 +182,7 @@ export function withServerPaths(message: string, backup: Spec): string {
   return message.replaceAll(REPOSITORY_DIRECTORY, (mount) => repositoryDirectory(backup) || mount);
 }
 
-function repositoryDirectory({ volumes }: Spec): string | undefined {
+export function repositoryDirectory({ volumes }: Spec): string | undefined {
   return volumeSource(volumes?.[REPOSITORY_DIRECTORY] ?? '');
 }
 

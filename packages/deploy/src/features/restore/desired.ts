@@ -1,11 +1,10 @@
 /** Works out what a restore touches. It only reads. */
 
-import { REPOSITORY_DIRECTORY } from '@rollcall/backup';
 import { isDump } from '../../model/built-in.ts';
 import { type FoundContainer, isLive, isPlaceholder } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
 import { leavingContainers } from '../../model/labels.ts';
-import { isAnonymous, type Mount, mountOf, volumeSource } from '../../model/mounts.ts';
+import { isAnonymous, type Mount, mountOf } from '../../model/mounts.ts';
 import type { Cluster } from '../../state/cluster.ts';
 import type { DeployContext } from '../../state/context.ts';
 import { halfReplaced } from '../../state/overview/unfinished.ts';
@@ -16,6 +15,7 @@ import { msg, suggest } from '../../support/message.ts';
 import { readyNow } from '../../verify/readiness/wait.ts';
 import { databaseMounts } from '../backups/database-mounts.ts';
 import { runningBackups, runningWorkload } from '../backups/deployed.ts';
+import { repositoryDirectory } from '../backups/program.ts';
 import { backedUpVolumes, dataVolumes } from '../backups/spec.ts';
 import { type DataOwner, locationsOf, planParts } from './parts.ts';
 import type { DesiredRestore } from './plan.ts';
@@ -84,7 +84,7 @@ export function requireWorkload(service: string, cluster: Cluster): Workload {
 }
 
 export function repositoryDirectories(backups: readonly Workload[]): string[] {
-  return backups.flatMap(({ spec }) => volumeSource(spec.volumes?.[REPOSITORY_DIRECTORY] ?? '') ?? []);
+  return backups.flatMap(({ spec }) => repositoryDirectory(spec) ?? []);
 }
 
 /** Those with the most consistent kind of snapshot come first. The images of the databases must be resolved. */
