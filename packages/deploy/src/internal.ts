@@ -4,6 +4,7 @@ export type { ContainerFiles, FileChanges, FileCopy } from './engine/container-f
 export { otherChange } from './execute/change.ts';
 export { ensureHelper, portHolder, removeHelpers } from './execute/helpers.ts';
 export { readRestoreTests, recordRestores } from './features/backups/records.ts';
+export { isRecoveryUnfinished } from './features/recovery/recovery.ts';
 export { publicHttpPort } from './model/service-names.ts';
 export { readWithMarkers } from './state/markers.ts';
 export type { RestoreTest } from './state/overview/overview.ts';

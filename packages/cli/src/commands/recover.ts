@@ -9,6 +9,7 @@ import {
   runningBackups,
   runningWorkload,
 } from '@rollcall/deploy';
+import { isRecoveryUnfinished } from '@rollcall/deploy/internal';
 import type { CommandHost } from './command.ts';
 import { deployFile, type FileDeployOptions } from './deploy-file.ts';
 import { appIfValid, rejectOtherRepository } from './restore-settings.ts';
@@ -31,7 +32,7 @@ export async function recoverIfLost(
   const project = values.preview === undefined ? await Project.find(values, host) : undefined;
   const history = await History.read(cluster);
   const isLost =
-    !history.current && (history.app.recovering !== undefined || runningBackups(cluster).length === 0);
+    isRecoveryUnfinished({ cluster, history }) || (!history.current && runningBackups(cluster).length === 0);
   const app = project && !isLost ? await appIfValid(project, cluster) : undefined;
   if (!project || !(isLost || (app && (await lacksData(app, values, { cluster, history }))))) {
     if (app && ids.length === 0) await rejectOtherRepository(app, cluster);

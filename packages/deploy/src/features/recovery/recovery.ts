@@ -5,6 +5,7 @@ import type { StepContext } from '../../execute/step-context.ts';
 import { call, type Step } from '../../execute/steps.ts';
 import { CliError } from '../../model/errors.ts';
 import type { DesiredApp } from '../../plan/desired.ts';
+import { NO_RELEASE, pendingRelease } from '../../state/pending.ts';
 import type { History } from '../../state/releases/history.ts';
 import type { Workload } from '../../state/workload.ts';
 import { all } from '../../support/async.ts';
@@ -27,6 +28,11 @@ export interface DataRequest {
   list(): Promise<Result<'list'>>;
 }
 
+/** Whether the recovery of a whole app was interrupted. It stores its release before it removes its marker. */
+export function isRecoveryUnfinished({ cluster, history }: Deployed): boolean {
+  return history.app.recovering !== undefined && (!history.current || pendingRelease(cluster) === NO_RELEASE);
+}
+
 /** It changes nothing. @throws CliError `BACKUP_FAILED`, `DATA_MISSING`, or as `decideRecovery` */
 export async function decideData(
   { entries, startEmpty, recovery, list }: DataRequest,
@@ -44,13 +50,13 @@ export async function decideData(
     refilled.flatMap(({ sources }) => sources),
     state,
   );
-  const hasRelease = history.current !== undefined;
+  const isResumed = isRecoveryUnfinished(state);
   const situation = {
     app: cluster.name,
     data,
     startEmpty,
-    hasRelease,
-    isResumed: !hasRelease && recovering !== undefined,
+    hasRelease: history.current !== undefined && !isResumed,
+    isResumed,
   };
   if (recovery) return decideRecovery(recovery, { ...situation, ...(await list()) });
   return decideDeploy({ ...situation, ...(await listIfMissing(data, list)) });
