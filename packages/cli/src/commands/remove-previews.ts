@@ -11,6 +11,7 @@ import {
   type PreviewRecord,
   readPreviews,
   requireKind,
+  socketsVolume,
 } from '@rollcall/deploy';
 import { certificatesVolume, openDriver, otherEngine } from '@rollcall/drivers';
 import type { ChangeOptions } from './change.ts';
@@ -38,9 +39,10 @@ export async function removePreview(
   }
   await removeCluster(driver, location, { ...options, service: undefined, volumes: true }, host);
   if (options['dry-run']) return;
-  // A failed deploy or an interrupted removal leaves these without a container.
+  // A failed deploy, an interrupted removal or a prune leaves these without a container.
   await (await History.read(cluster)).discard();
   await engine.removeVolume(certificatesVolume(name));
+  await engine.removeVolume(socketsVolume(name));
   // Compose names the images that it builds after the preview, so no later build replaces them.
   const services = new Set([
     ...location.services,
