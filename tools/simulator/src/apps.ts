@@ -71,6 +71,25 @@ export const APPS = {
   }),
 } satisfies Record<string, App>;
 
+export const SITE = 'shop.example.com';
+export const PGDATA = '/var/lib/postgresql/data';
+
+/** `store` has uploads, and `db` has the rows that refer to them. */
+export function appWithData(databaseVolume: 'named' | 'anonymous'): App {
+  return (version) => ({
+    store: {
+      ...nodes(version, 1, { route: SITE, 'before-deploy': 'migrate' }),
+      depends_on: { db: { condition: 'service_healthy' } },
+      volumes: NAMED,
+    },
+    db: {
+      ...database('1'),
+      restart: 'always',
+      volumes: [{ type: 'volume', target: PGDATA, ...(databaseVolume === 'named' && { source: 'rows' }) }],
+    },
+  });
+}
+
 const own = (name: string): ImageConfig => ({
   Entrypoint: [INIT],
   Labels: {
@@ -81,10 +100,27 @@ const own = (name: string): ImageConfig => ({
   },
 });
 
+const OWN_IMAGES = ['rollcall/runtime', 'rollcall/haproxy', 'rollcall/monitor', 'rollcall/backup'];
+
 /** The CLI would build or ship these. */
 export function addOwnImages({ images, now }: MemoryHost): void {
-  for (const name of ['rollcall/runtime', 'rollcall/haproxy', 'rollcall/monitor'])
-    images.add(name, own(name), now);
+  for (const name of OWN_IMAGES) images.add(name, own(name), now);
+}
+
+/** Gives the balancers' image port holders and a gateway. */
+export function addGatewayImage({ images, now }: MemoryHost, gatewayVersion: number): void {
+  const { config } = images.get('rollcall/haproxy');
+  const Labels = {
+    ...config.Labels,
+    'rollcall.port-holders': 'supported',
+    'rollcall.gateway': `${gatewayVersion}`,
+  };
+  images.add('rollcall/haproxy', { ...config, Labels }, now);
+}
+
+/** Installs the images of a later build of Rollcall. */
+export function addUpgradedImages({ images, now }: MemoryHost): void {
+  for (const name of OWN_IMAGES) images.add(name, { ...images.get(name).config, Env: ['BUILD=2'] }, now);
 }
 
 /** Builds and pulls what the deploy of a version needs. */

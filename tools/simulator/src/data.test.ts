@@ -1,6 +1,6 @@
 /** An app has its database in its container, and gets a volume for it in version 3. */
 import { expect, it } from 'vitest';
-import { APPS } from './apps.ts';
+import { APPS, CLUSTER } from './apps.ts';
 import { crashesOf } from './explorer.ts';
 import { Simulation } from './simulation.ts';
 
@@ -14,6 +14,7 @@ async function withData(): Promise<Simulation> {
   });
   for (const { id, files } of nodesOf(simulation))
     simulation.host.update(id, { files: { ...files, '/data/db': DATABASE } });
+  simulation.host.datasets = [{ cluster: CLUSTER, files: { store: { '/data/db': DATABASE } } }];
   return simulation;
 }
 
@@ -62,7 +63,10 @@ it('keeps serving it after Ctrl-C at any call', async () => {
 });
 
 it('never removes it without a copy', async () => {
-  const { histories } = await crashesOf(await withData(), { line: 'deploy 4' });
+  const start = await withData();
+  // Version 4 has no volume, so it is meant to start without the data.
+  start.host.datasets = [];
+  const { histories } = await crashesOf(start, { line: 'deploy 4' });
   for (const { host, transcript } of histories) {
     const places = [...host.all.map(({ files }) => files), ...host.volumes.values()];
     expect(
@@ -76,7 +80,7 @@ it('reports an unfinished deploy after a container prune', async () => {
   const simulation = await Simulation.deployed(APPS['a web app with a migration']);
   const { calls } = await simulation.fork().run({ line: 'deploy 3' });
   await simulation.run({ line: 'deploy 3', fault: { kind: 'kill', after: calls.indexOf('start') } });
-  simulation.host.pruneContainers();
+  simulation.pruneContainers();
   expect((await simulation.succeed('ps')).stdout).toContain('has not finished');
   await simulation.succeed('deploy 3');
   expect((await simulation.succeed('ps')).stdout).not.toContain('has not finished');

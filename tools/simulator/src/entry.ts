@@ -47,7 +47,10 @@ function directoryOf(document: object): string {
   projects.set(directory, {
     directory,
     files: [{ path: `${directory}/compose.yaml`, text }],
-    read: async () => ({ document, warnings: [] }),
+    envFiles: [],
+    variables: async () => ({}),
+    variant: async () => projects.get(directory) as Project,
+    read: async (_, name) => ({ document: { ...document, ...(name && { name }) }, warnings: [] }),
     describe: (problems) => problems.map((each) => JSON.stringify(each)),
     reject: Project.prototype.reject,
   });

@@ -22,7 +22,9 @@ const mountsOf = (containers: readonly MemoryContainer[]) => containers.flatMap(
 /** Invariants 1 to 4, for one change of a host. @returns the one that it violates */
 export function violation(before: MemoryHost, host: MemoryHost): string | undefined {
   const [was, own] = [ownContainers(before), ownContainers(host)];
-  const written = mountsOf(own.filter((each) => isActive(each) || startsAtBoot(each)));
+  // Backup nodes take turns with a lock.
+  const writers = own.filter((each) => !each.desired?.spec.backup && (isActive(each) || startsAtBoot(each)));
+  const written = mountsOf(writers);
   if (new Set(written.map(({ source }) => source)).size < written.length)
     return '1: a volume has two writers, now or after a reboot';
 
@@ -99,7 +101,9 @@ export function deviations(host: MemoryHost, versions: Versions): string[] {
   const wrong = own.flatMap((each, index) => {
     const { name, env, desired, state, drainedAt, policy } = each;
     const service = serviceOf(each) ?? '';
-    if (!(service in versions) || env['VERSION'] !== (versions[service] ?? env['VERSION']))
+    // A release does not list the built-in services.
+    const isWanted = service in versions || desired?.spec.isBuiltIn;
+    if (!isWanted || env['VERSION'] !== (versions[service] ?? env['VERSION']))
       return `${name} has version ${env['VERSION']}`;
     if (slots.indexOf(slots[index] ?? '') !== index) return `${name} and its predecessor both exist`;
     if (state !== (desired?.isPlaceholder ? 'created' : 'running')) return `${name} is ${state}`;
@@ -134,6 +138,7 @@ export function fingerprint(host: MemoryHost): string {
       wasStopped,
       drain,
       !exit,
+      each.actions?.length,
       sources,
       kept,
     ];
@@ -141,9 +146,16 @@ export function fingerprint(host: MemoryHost): string {
   const volumes = [...host.volumes].map(([name, files]) => [
     name,
     name.startsWith('rollcall.logs') ? '' : Object.values(files),
+    Object.keys(files).filter((path) => path.startsWith('/')),
   ]);
   const ids = new Map<string, number>();
-  return String([containers, volumes, [...host.images.tags.keys()].sort(), [...host.networks.keys()]])
-    .replaceAll(/"createdAt":"[^"]*"/g, '')
+  return String([
+    containers,
+    volumes,
+    host.snapshots.length,
+    [...host.images.tags.keys()].sort(),
+    [...host.networks.keys()],
+  ])
+    .replaceAll(/"createdAt":"[^"]*"|backup-run-\w+|\b[\da-f]{16}\b/g, '')
     .replaceAll(/\b\d+a{50,}/g, (id) => String(ids.get(id) ?? ids.set(id, ids.size).get(id)));
 }

@@ -1,4 +1,5 @@
 import { posix } from 'node:path';
+import { PassThrough } from 'node:stream';
 import {
   CliError,
   copyVolume,
@@ -12,6 +13,7 @@ import {
   variablesOf,
 } from '@rollcall/deploy';
 import type { ContainerFiles } from '@rollcall/deploy/internal';
+import { VERSION } from '@rollcall/drivers';
 import { portHolderOptions } from '../../../packages/drivers/src/docker/balancer-ports.ts';
 import { gatewayPartOptions } from '../../../packages/drivers/src/docker/gateway-options.ts';
 import { appliedFile, createPart, loadTables, storedTable } from './memory-gateway.ts';
@@ -19,6 +21,7 @@ import type { MemoryHost } from './memory-host.ts';
 import { INIT } from './memory-images.ts';
 import type { MemoryNodes } from './memory-nodes.ts';
 
+const RUNTIME_MANIFEST = '/opt/rollcall/node_modules/@rollcall/handler/package.json';
 const LOG = { Type: 'none', Config: {} };
 
 /** The connection of one command to the host. */
@@ -41,6 +44,7 @@ export function memoryEngine(host: MemoryHost, nodes: MemoryNodes, link: Link): 
     volumes: linked(link, volumeEffects(host)),
     hostFiles: linked(link, hostFileEffects(host)),
     files: linked<ContainerFiles>(link, containerFileEffects(host)),
+    processes: attachedPrograms(host, link) as Engine['processes'],
     host: 'memory://host',
     isLocal: false,
     exec: (id, command) => link.call(execName(command), () => nodes.exec(id, command)),
@@ -52,13 +56,43 @@ export function memoryEngine(host: MemoryHost, nodes: MemoryNodes, link: Link): 
       await link.sleep(leftMs);
       await link.call('stopped', () => undefined);
     },
-    async *logs(id, { follow }) {
-      const { exit, name } = await link.call('logs', () => host.get(id));
+    async *logs(id, { follow, signal }) {
+      const { exit, name, actions } = await link.call('logs', () => host.get(id));
+      if (actions) return yield await outputOf(id, host, link, signal);
       yield `a line from ${name}`;
       if (follow && exit) await link.sleep(exit.at - host.now);
     },
   };
   return engine as Engine;
+}
+
+/** It makes a call after each action of the program, so that a fault can strike there. */
+async function outputOf(id: string, host: MemoryHost, link: Link, signal?: AbortSignal): Promise<string> {
+  for (;;) {
+    const next = host.find(id)?.actions?.[0];
+    if (!next || signal?.aborted) return host.outputs[id] ?? '';
+    await link.sleep(next.at - host.now);
+    await link.call('output', () => undefined);
+  }
+}
+
+function attachedPrograms(host: MemoryHost, link: Link): Pick<Engine['processes'], 'start'> {
+  async function* frames(id: string) {
+    yield { stream: 'stdout', bytes: Buffer.from(await outputOf(id, host, link)) } as const;
+  }
+  return {
+    async start(id, { signal }) {
+      signal.throwIfAborted();
+      await link.call('start', () => host.start(id));
+      return {
+        stdin: new PassThrough(),
+        output: frames(id),
+        exitCode: async () => Number(!host.outputs[id]?.startsWith('{"result"')),
+        resize: async () => {},
+        kill: async () => false,
+      };
+    },
+  };
 }
 
 /** A call named `exec` only reads. */
@@ -113,8 +147,12 @@ function containerEffects(host: MemoryHost): Effects<Engine> {
       const text = host.find(id)?.files[path];
       return text === undefined ? undefined : Buffer.from(text);
     },
-    readFile: (id, path) =>
-      path === `${GATEWAY_DIRECTORY}/table` ? storedTable(host, host.find(id)) : host.find(id)?.files[path],
+    readFile(id, path) {
+      if (path === RUNTIME_MANIFEST) return host.find(id) && JSON.stringify({ version: VERSION });
+      return path === `${GATEWAY_DIRECTORY}/table`
+        ? storedTable(host, host.find(id))
+        : host.find(id)?.files[path];
+    },
     fileSize: (id, path) => host.find(id)?.files[path]?.length,
     userOf: (id) => host.get(id).desired?.spec.user ?? '',
     creation(id) {

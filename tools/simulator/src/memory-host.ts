@@ -5,7 +5,6 @@ import {
   containerLabels,
   containerName,
   type DesiredContainer,
-  type EngineContainer,
   type Environment,
   isReadOnlyVolume,
   type Mount,
@@ -17,42 +16,31 @@ import {
   volumeTarget,
 } from '@rollcall/deploy';
 import { portOptions } from '../../../packages/drivers/src/docker/balancer-ports.ts';
+import type { Dataset, Files, HostState, MemoryContainer, SavedSnapshot } from './host-state.ts';
+import { backupProgram } from './memory-backup.ts';
 import { MemoryImages } from './memory-images.ts';
+import { wrongData } from './whole-data.ts';
 
-type Files = Readonly<Record<string, string>>;
-
-export interface MemoryContainer extends EngineContainer {
-  /** Undefined for a container that only reserves a name. */
-  readonly desired?: DesiredContainer;
-  /** With the image's variables. FLAW, JOB_SECONDS, RUN_SECONDS and AWAITS determine how its app behaves. */
-  readonly env: Environment;
-  readonly files: Files;
-  /** The arguments of a gateway or a link. */
-  readonly command?: readonly string[];
-  /** The port that a holder publishes while it runs. */
-  readonly port?: EngineContainer['published'][number];
-  /** Maps paths to Rollcall's own volumes, which are removed with their last container. */
-  readonly runtimeVolumes?: Files;
-  readonly policy: string;
-  readonly exitCode: number;
-  readonly wasStopped?: boolean;
-  readonly startedAt?: number;
-  /** Set from the beginning of a drain: when its work is finished. */
-  readonly drainedAt?: number | undefined;
-  /** Set while it is stopping or runs a one-off command. */
-  readonly exit?: { readonly at: number; readonly code: number } | undefined;
-}
+export type { MemoryContainer };
 
 const [KILLED, TERMINATED, POWER_CUT] = [137, 143, 255];
 const ONE_OFF_MS = 100;
 
-export class MemoryHost {
+export class MemoryHost implements HostState {
   readonly containers: Map<string, MemoryContainer>;
   readonly volumes: Map<string, Files>;
   readonly volumeLabels: Map<string, Environment>;
   /** The labels of each network. */
   readonly networks: Map<string, Environment>;
   readonly images: MemoryImages;
+  /** The backup repository, which is on another machine. The newest snapshot comes first. */
+  snapshots: readonly SavedSnapshot[];
+  /** What each program has printed, by the ID of its container. */
+  outputs: Files;
+  /** The app may only run on one of these, if there are any. */
+  datasets: readonly Dataset[];
+  /** The first violation of that rule. The host checks it, because it also acts between engine calls. */
+  breach: string | undefined;
   /** In ms. */
   now: number;
   #serial: number;
@@ -63,6 +51,10 @@ export class MemoryHost {
     this.volumeLabels = new Map(original?.volumeLabels);
     this.networks = new Map(original?.networks);
     this.images = new MemoryImages((id) => this.all.some(({ imageId }) => imageId === id), original?.images);
+    this.snapshots = original?.snapshots ?? [];
+    this.outputs = original?.outputs ?? {};
+    this.datasets = original?.datasets ?? [];
+    this.breach = original?.breach;
     this.now = original?.now ?? 0;
     this.#serial = original ? original.#serial : 0;
   }
@@ -89,7 +81,8 @@ export class MemoryHost {
 
   advanceTo(now: number): void {
     this.now = now;
-    for (const { id, exit, env, state } of this.containers.values()) {
+    for (const { id, exit, env, state, actions } of this.containers.values()) {
+      if (actions) this.#act(id);
       if (exit && exit.at <= now) this.#exit(id, exit.code);
       // The app's startup begins when the service that it waits for runs.
       const isAwaited = (each: MemoryContainer) =>
@@ -113,7 +106,9 @@ export class MemoryHost {
     const { node, spec, oneOff, imageId, inheritedVolumes } = desired;
     const env = { ...variablesOf(this.images.get(imageId).config), ...spec.env };
     const name = containerName(cluster, node);
-    const labels = oneOff ? oneOffLabels(cluster, oneOff) : containerLabels(cluster, desired);
+    const labels = oneOff
+      ? { ...spec.labels, ...oneOffLabels(cluster, oneOff) }
+      : containerLabels(cluster, desired);
     const held = portOptions(cluster, desired, this.images.get(imageId).config);
     const id = this.reserve(name, { ...labels, ...held.labels }, imageId);
     if (id === undefined) throw new CliError('ENGINE_FAILED', `the name ${name} is taken`);
@@ -148,9 +143,18 @@ export class MemoryHost {
     if (port && this.all.some(({ published }) => published[0]?.port === port.port))
       throw new CliError('PORT_TAKEN', `port ${port.port} is already allocated`);
     if (port) this.update(id, { published: [port] });
-    const runMs = desired?.oneOff ? ONE_OFF_MS : Number(env['RUN_SECONDS'] ?? 0) * 1000;
+    let at = this.now;
+    const actions = backupProgram(this, container)?.map((each) => {
+      at += each.takesMs;
+      return { ...each, at };
+    });
+    // A scratch database runs until it is stopped.
+    const isBrief = desired?.oneOff && !actions && desired.oneOff.command[0] !== 'postgres';
+    const runMs = isBrief ? ONE_OFF_MS : Number(env['RUN_SECONDS'] ?? 0) * 1000;
     const exit = runMs > 0 ? { at: this.now + runMs, code: 0 } : undefined;
     this.update(id, { state: 'running', exitCode: 0, wasStopped: false, startedAt: this.now, exit });
+    if (actions) this.update(id, { actions });
+    this.breach ??= wrongData(this);
     if (!exit && env['FLAW'] === 'crash')
       this.update(id, { state: policy === 'no' ? 'exited' : 'restarting', exitCode: 1 });
   }
@@ -212,8 +216,23 @@ export class MemoryHost {
     for (const { id } of returning) this.start(id);
   }
 
+  #act(id: string): void {
+    const [next, ...actions] = this.get(id).actions ?? [];
+    if (!next || next.at > this.now) return;
+    this.update(id, { actions });
+    const output = next.run(this);
+    this.breach ??= wrongData(this);
+    if (output instanceof Object) {
+      this.outputs = { ...this.outputs, [id]: JSON.stringify(output) };
+      this.#exit(id, Number('error' in output));
+    } else this.#act(id);
+  }
+
   #exit(id: string, exitCode: number): void {
+    const { actions, desired } = this.get(id);
+    if (actions) this.update(id, { actions: [] });
     this.update(id, { state: 'exited', exitCode, exit: undefined, drainedAt: undefined, published: [] });
+    if (desired?.oneOff?.attachment) this.remove(id);
   }
 
   #newId(): string {

@@ -53,6 +53,8 @@ export class MemoryNodes {
     if (table) return applyTable(host, container, container.files[table] ?? '');
     const printing = (value: unknown) => ({ exitCode: 0, stdout: JSON.stringify(value), stderr: '' });
     if (first === STATUS_FILE) return printing(this.#status(container));
+    if (program.endsWith('/monitor'))
+      return printing({ status: { problems: [], backups: [], undelivered: 0 } });
     if (last.startsWith('/responses/')) return printing({ responses: this.#responses(container) });
     if (last.startsWith('{')) return printing(this.#probe(JSON.parse(last).address));
     if (program.endsWith('s6-svc') && !container.exit) {

@@ -1,7 +1,7 @@
 /** A host with several apps behind a gateway, and invariants 8 and 9. */
 import { CLUSTER_LABEL, lockName } from '@rollcall/deploy';
 import { WHOLE_SERVER } from '@rollcall/drivers';
-import { addImages, NEIGHBOR } from './apps.ts';
+import { addGatewayImage, addImages, NEIGHBOR } from './apps.ts';
 import { respondent, storedTable } from './memory-gateway.ts';
 import type { MemoryContainer } from './memory-host.ts';
 import { type Checkout, type EngineCall, Simulation } from './simulation.ts';
@@ -30,14 +30,7 @@ export class SharedServer extends Simulation {
   }
 
   installBalancerImage(gatewayVersion: number): void {
-    const { images, now } = this.host;
-    const { config } = images.get('rollcall/haproxy');
-    const Labels = {
-      ...config.Labels,
-      'rollcall.port-holders': 'supported',
-      'rollcall.gateway': `${gatewayVersion}`,
-    };
-    images.add('rollcall/haproxy', { ...config, Labels }, now);
+    addGatewayImage(this.host, gatewayVersion);
   }
 
   requireServed(sites: Sites): void {

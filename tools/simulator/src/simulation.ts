@@ -107,6 +107,16 @@ export class Simulation {
     addOwnImages(this.host);
   }
 
+  pruneContainers(): void {
+    this.transcript += '$ docker container prune -f\n';
+    this.host.pruneContainers();
+  }
+
+  wait(seconds: number): void {
+    this.transcript += `$ sleep ${seconds}\n`;
+    this.host.advanceTo(this.host.now + seconds * 1000);
+  }
+
   /** Records a fault, and applies it if it concerns the host. */
   strike({ kind, after }: Fault, call: string): void {
     this.transcript += `* ${kind} at call ${after} (${call})\n`;
@@ -129,7 +139,8 @@ export class Simulation {
     this.host.advanceTo(this.host.now + PAUSE_MS);
     const [clock, nodes] = [new VirtualClock(this.host.now), new MemoryNodes(this.host)];
     try {
-      return await clock.run(Promise.all(steps.map((step) => this.#start(step, clock, nodes))));
+      const usesDisk = steps.some(({ line }) => /^deploy.* --preview/.test(line));
+      return await clock.run(Promise.all(steps.map((step) => this.#start(step, clock, nodes))), usesDisk);
     } catch (error) {
       throw this.error((error as Error).message, error);
     } finally {
@@ -177,7 +188,7 @@ export class Simulation {
     const built = fromFile ? checkedOut : /app:(\w+)/.exec(line)?.[1];
     if (built) addImages(this.host, built);
     const words = fromFile ? line.replace(fromFile, 'deploy') : line;
-    const watches = /^(deploy|rollback|restart|up)\b/.test(line) && !line.includes('--watch');
+    const watches = /^(deploy|rollback|restart|up|upgrade)\b/.test(line) && !line.includes('--watch');
     return {
       line: watches ? `${words} --watch 1 --ready-limit 5` : words,
       file: { name: CLUSTER, 'x-rollcall': {}, services: this.app(this.version) },
@@ -207,7 +218,7 @@ export class Simulation {
       const [was, own] = [appContainers(before), appContainers(host)];
       const isChanged = was.length !== own.length || was.some((each, index) => each !== own[index]);
       outcome.changes += Number(isChanged);
-      const problem = this.judge({ before, line, changesApp: isChanged, holds });
+      const problem = host.breach ?? this.judge({ before, line, changesApp: isChanged, holds });
       if (problem) abort(new Error(`${problem}, by ${name}`));
       return result;
     };
@@ -216,6 +227,7 @@ export class Simulation {
       await clock.sleep(LATENCY_MS + ((outcome.calls.length * 7 + name.length) % 5));
       if (outcome.code) return await new Promise<never>(() => undefined);
       nodes.advanceTo(clock.now());
+      if (host.breach) abort(new Error(host.breach));
       const index = outcome.calls.push(name) - 1;
       onCall?.(name, index);
       if (index !== fault?.after) return checked(name, effect);

@@ -8,6 +8,8 @@ interface Timer {
 /** A command that takes longer than this hangs. */
 const HANG_MS = 3_600_000;
 
+const awaitsDisk = () => process.getActiveResourcesInfo().some((each) => /^FSReq|CloseReq/.test(each));
+
 /** Time that passes only when everything waits, and then jumps to the next timer. */
 export class VirtualClock implements Clock {
   #now: number;
@@ -32,8 +34,12 @@ export class VirtualClock implements Clock {
       this.#timers.splice(this.#timers.findLastIndex((each) => each.at <= at) + 1, 0, { at, fire });
     });
 
-  /** Advances until a promise settles. The remaining timers never fire, as in a process that has exited. */
-  async run<T>(promise: Promise<T>): Promise<T> {
+  /**
+   * Advances until a promise settles. The remaining timers never fire, as in a process that has exited.
+   *
+   * @param usesDisk time stands still during each access to a real file
+   */
+  async run<T>(promise: Promise<T>, usesDisk = false): Promise<T> {
     let isSettled = false;
     void Promise.allSettled([promise]).then(() => (isSettled = true));
     // Real timers, such as those of the test runner, get their turn here.
@@ -45,6 +51,7 @@ export class VirtualClock implements Clock {
       timer.fire();
       // A tick runs after all pending promise callbacks, and costs no system call.
       await new Promise(process.nextTick);
+ while (usesDisk && awaitsDisk()) await new Promise(setImmediate);
     }
     this.#timers = [];
     return await promise;
