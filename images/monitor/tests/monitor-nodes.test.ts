@@ -26,9 +26,9 @@ it('finds a worker that keeps crashing, but not one that exits on purpose or is 
     'until sleep 1; test -e /code; do :; done; code=$(cat /code); rm /code; exit $code',
   );
   await app.watch({ services: [{ kind: 'worker', service: 'mail', nodes: ['mail1'] }] });
-  // A restarted worker must be ready within four checks, or it counts as down, so use a slower monitor.
+  // The worker exits every six checks. After three runs of less than 30 s, its node would report it as down.
   await app.monitor.container.stop();
-  await app.startMonitor({ intervalMs: 5_000 });
+  await app.startMonitor({ intervalMs: 6_000 });
   await app.tell({ quietSeconds: 0 });
   const exit = async (code: number) => {
     await app.silence(0);
