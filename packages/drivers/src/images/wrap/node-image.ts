@@ -42,6 +42,8 @@ export interface WrapOptions {
   readonly tag?: string | undefined;
   /** Set by `up` and `deploy`, where the user did not request the image. */
   readonly isAutomatic?: boolean;
+  /** The containers specify their command, so the image needs none. */
+  readonly hasCommand?: boolean;
   /** See `Spec.hasBackupTools`. */
   readonly hasBackupTools?: boolean | undefined;
   /** Returns a command that sets the port, for an error message. */
@@ -64,9 +66,10 @@ export interface Wrapped {
  */
 export async function nodeImage(
   engine: Engine,
-  { image, env, service, hasBackupTools }: Pick<Spec, 'image' | 'env' | 'service' | 'hasBackupTools'>,
+  spec: Pick<Spec, 'image' | 'env' | 'service' | 'hasBackupTools' | 'command' | 'entrypoint'>,
   host: ImageHost,
 ): Promise<string> {
+  const { image, env, service, hasBackupTools, command, entrypoint } = spec;
   const id = await requireImage(engine, image, host);
   if (id === DEFERRED_IMAGE) return id;
   if (!hasBackupTools && (await engine.hasRuntime(image))) {
@@ -83,6 +86,7 @@ export async function nodeImage(
     commandFor: (port) => commandLine(`up${serviceFlag(service)} --image ${image} -e ${PORT}=${port}`),
     port: configuredPort(env),
     isAutomatic: true,
+    hasCommand: Boolean(command?.length || entrypoint || env['ROLLCALL_COMMAND']?.trim()),
     hasBackupTools,
     host,
   });
@@ -130,7 +134,7 @@ async function wrapNow(engine: Engine, name: string, options: WrapOptions): Prom
   ]);
   if (!image)
     throw new CliError('IMAGE_ABSENT', `the image "${name}" was removed while this command was running`);
-  if (!hasBackupTools && commandOf(image.config).length === 0) {
+  if (!hasBackupTools && !options.hasCommand && commandOf(image.config).length === 0) {
     throw new CliError('IMAGE_UNFIT', `the image "${name}" has no command`, {
       advice: 'Add an ENTRYPOINT or a CMD to its Dockerfile.',
     });
