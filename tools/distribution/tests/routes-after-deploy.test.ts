@@ -76,8 +76,8 @@ test('over HTTPS, a route for any host does not hide a redirect to a host withou
   onTestFinished(() => secure.close());
   const [https] = await threeFreePorts();
   const deployWith = async (set: object) => {
-    const web = { image: secure.image, 'x-rollcall': { route: ['shop.localhost', '/'], set } };
-    await secure.write({ services: { web } }, { https: Number(https) });
+    const web = { image: secure.image, 'x-rollcall': { route: 'shop.localhost,/', set } };
+    await secure.write({ services: { web } }, { https: true, 'https-port': https });
     return await secure.rollcall('deploy --watch 1 --ready-limit 200');
   };
   expect(await deployWith({})).toMatch(/exit 0\n$/);

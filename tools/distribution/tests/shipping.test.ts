@@ -35,11 +35,12 @@ afterAll(() => stage?.close());
 /** Builds the image `app-FROM`, sends it, and checks its files at the target. @returns the output */
 async function ship(from: Name, to: Name, code: string, network = `container:${engines[from].container.id}`) {
   const name = `app-${from}`;
+  // The second tag keeps the base layer while the first moves: https://github.com/moby/buildkit/issues/6521
   await engines[from].run(
     'sh',
     '-ec',
     `mkdir -p /app; cd /app; [ -e base ] || head -c 21M /dev/urandom > base; echo ${code} > code
-    printf 'FROM scratch\nCOPY base /\nCOPY code /' > Dockerfile; docker build --quiet --tag ${name} .`,
+    printf 'FROM scratch\nCOPY base /\nCOPY code /' > Dockerfile; docker build --quiet --tag ${name} --tag ${name}:${code} .`,
   );
   const laptop = await stage.run({
     image: 'rollcall/webapp',

@@ -43,7 +43,7 @@ export function entrancesOf(cluster: Cluster): Entrance[] {
       return [];
     if (role === 'backend') {
       const env = { ...spec.env, ...(spec.routes && { [routesVariable.name]: spec.routes.join() }) };
-      const redirectsHost = 'redirect-host' in parseSettings(spec.env['ROLLCALL_SET'] ?? '').values;
+      const redirectsHost = parseSettings(spec.env['ROLLCALL_SET'] ?? '').values.has('redirect-host');
       return probedUrls(env, ROUTES_MAX).map((url) => ({ service, url, redirectsHost }));
     }
     const url = `http://${service}/`;
