@@ -75,9 +75,16 @@ test('over HTTPS, a route for any host does not hide a redirect to a host withou
   const secure = await openSmallApp('secure');
   onTestFinished(() => secure.close());
   const [https] = await threeFreePorts();
+  // Only a host with a custom or a trusted certificate is redirected to HTTPS.
+  await secure.terminal.run(`mkdir -m 755 certificates; openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=shop \\
+    -addext subjectAltName=DNS:shop.localhost -keyout certificates/key.pem -out certificates/shop.pem 2>&1; chmod 644 certificates/*`);
+  const volume = `${secure.terminal.directory}/certificates:/etc/rollcall/certificates:ro`;
   const deployWith = async (set: object) => {
     const web = { image: secure.image, 'x-rollcall': { route: 'shop.localhost,/', set } };
-    await secure.write({ services: { web } }, { https: true, 'https-port': https });
+    await secure.write(
+      { services: { web } },
+      { https: true, 'https-port': https, 'balancer-volume': volume },
+    );
     return await secure.rollcall('deploy --watch 1 --ready-limit 200');
   };
   expect(await deployWith({})).toMatch(/exit 0\n$/);
