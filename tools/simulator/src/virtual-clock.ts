@@ -51,7 +51,7 @@ export class VirtualClock implements Clock {
       timer.fire();
       // A tick runs after all pending promise callbacks, and costs no system call.
       await new Promise(process.nextTick);
- while (usesDisk && awaitsDisk()) await new Promise(setImmediate);
+      while (usesDisk && awaitsDisk()) await new Promise(setImmediate);
     }
     this.#timers = [];
     return await promise;

@@ -1,13 +1,7 @@
 /** Completes an engine that another program implements. New members of `Engine` must be optional, or get a default here. */
 
 import { isDeepStrictEqual } from 'node:util';
-import {
-  type Endpoint,
-  type Engine,
-  type HostFiles,
-  type NetworkDefinition,
-  type VolumeStore,
-} from '@rollcall/deploy';
+import type { Endpoint, Engine, HostFiles, NetworkDefinition, VolumeStore } from '@rollcall/deploy';
 import { connectTo } from './connect.ts';
 
 const METHODS = [
