@@ -48,7 +48,7 @@ export interface CustomEngine
 }
 
 export function withDefaults(custom: CustomEngine): Engine {
-  if (custom.hostFiles && custom.volumes.list && METHODS.every((name) => custom[name]))
+  if (custom.hostFiles && custom.volumes?.list && METHODS.every((name) => custom[name]))
     return custom as Engine;
   let connecting: Promise<Engine> | undefined;
   const docker = () => (connecting ??= connectTo(custom.host));
@@ -76,7 +76,7 @@ export function withDefaults(custom: CustomEngine): Engine {
     ),
     ...(!custom.networks && networking),
     ...(!custom.hostFiles && { hostFiles: forwarding(HOST_FILES, async () => (await docker()).hostFiles) }),
-    ...(!custom.volumes.list && { volumes: extended<VolumeStore>(custom.volumes, { list }) }),
+    ...(!custom.volumes?.list && { volumes: extended<VolumeStore>(custom.volumes, { list }) }),
   });
 }
 
