@@ -11,22 +11,27 @@ export interface ArchiveFile {
   readonly gid?: number;
 }
 
-/** Maps each path to its content, optionally with permissions and an owner. */
-export type ArchiveFiles = Readonly<Record<string, string | Buffer | ArchiveFile>>;
+type SpecialFile =
+  | { readonly type: 'directory'; readonly mode: number }
+  | { readonly type: 'symlink'; readonly linkname: string };
 
-/** A tar archive of files, in this order, to unpack at `/`. It has no entries for directories. */
+/** Maps each path to its content, optionally with permissions and an owner. */
+export type ArchiveFiles = Readonly<Record<string, string | Buffer | ArchiveFile | SpecialFile>>;
+
+/** A tar archive of files, in this order, to unpack at `/`. It adds no entries for their parent directories. */
 export function archiveOf(files: ArchiveFiles, { mtime = new Date() } = {}): Readable {
   const archive = pack();
   for (const [path, file] of Object.entries(files)) {
-    const { content, mode = 0o644, uid = 0, gid = 0 } = isFile(file) ? file : { content: file };
-    archive.entry({ name: path.replace(/^\/+/, ''), mode, uid, gid, mtime }, content);
+    const name = path.replace(/^\/+/, '');
+    const described = typeof file === 'string' || Buffer.isBuffer(file) ? { content: file } : file;
+    if ('content' in described) {
+      const { content, mode = 0o644, uid = 0, gid = 0 }: ArchiveFile = described;
+      archive.entry({ name, mode, uid, gid, mtime }, content);
+    } else archive.entry({ name, mtime, ...described });
   }
   archive.finalize();
   return archive;
 }
-
-const isFile = (file: ArchiveFiles[string]): file is ArchiveFile =>
-  typeof file === 'object' && !Buffer.isBuffer(file);
 
 export interface ArchiveEntry {
   readonly path: string;

@@ -1,3 +1,4 @@
 /** For Rollcall's own packages. These names may change in any version. */
 
 export { type CustomEngine, withDefaults } from './docker/custom-engine.ts';
+export { mountedRuntime } from './images/wrap/node-image.ts';

@@ -1,3 +1,6 @@
+import { accessSync, constants, lstatSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { EVENT_LOG, RUN } from './paths.ts';
 import { appendFileSync, renameSync, statSync } from 'node:fs';
 import type { Change } from '@rollcall/membership';
 
@@ -37,4 +40,14 @@ export class EventLog {
 function eventLine({ kind, member }: Change, at: Date): string {
   const role = 'tags' in member ? member.tags.role : '-';
   return `${at.toISOString()} ${kind} ${member.name} ${member.address} ${role}\n`;
+}
+
+/** The usual path is a link into `RUN`. A read-only container lacks it if the runtime is mounted. */
+export function eventLogPath(): string {
+  try {
+    if (!lstatSync(EVENT_LOG, { throwIfNoEntry: false })?.isFile()) accessSync(dirname(EVENT_LOG), constants.W_OK);
+    return EVENT_LOG;
+  } catch {
+    return join(RUN, basename(EVENT_LOG));
+  }
 }

@@ -2,7 +2,7 @@ import { closeSync, existsSync, writeSync } from 'node:fs';
 import { agentName, Cluster, IdentityServer, identityPortFor } from '@rollcall/membership';
 import { ServiceMonitor, type Supervisor } from '@rollcall/supervision';
 import { CONTROL_PORT, listenForControl } from './control.ts';
-import { EventLog } from './event-log.ts';
+import { EventLog, eventLogPath } from './event-log.ts';
 import { Host } from './host.ts';
 import { createLog } from './log.ts';
 import { MemoryMonitor } from './memory-monitor.ts';
@@ -66,7 +66,7 @@ export async function hostRole(
     services,
     serviceMonitor: new ServiceMonitor(services, log),
     memoryMonitor: new MemoryMonitor(memoryCounters(), log, before?.outOfMemory),
-    eventLog: new EventLog(EVENT_LOG, (err) => log.error({ err }, `${EVENT_LOG} cannot be written`)),
+    eventLog: new EventLog(eventLogPath(), (err) => log.error({ err }, `${EVENT_LOG} cannot be written`)),
     statusFile: new StatusFile({ status: STATUS_FILE, healthy: HEALTHY_FILE }, (err) =>
       log.error({ err }, `${STATUS_FILE} cannot be written`),
     ),

@@ -19,6 +19,7 @@ import {
   TITLE,
   type Workload,
 } from '@rollcall/deploy';
+import { RUNTIME_SOURCE } from '@rollcall/deploy/internal';
 import {
   type ImageHost,
   MADE_FROM,
@@ -28,6 +29,7 @@ import {
   RUNTIME_IMAGE,
   requireNodeImage,
 } from '@rollcall/drivers';
+import { mountedRuntime } from '@rollcall/drivers/internal';
 import { desiredNodes } from './nodes.ts';
 
 /**
@@ -53,7 +55,9 @@ export async function upgradedCluster(
     });
     // It could not be wrapped again, so the service stays as it is.
     if (imageId === undefined || (await mayHaveForeignRuntime(engine, imageId))) return [];
-    return [{ ...desired, imageId, role: 'backend', dependsOn: [], strategy }];
+    const runtime = desired.spec.runtime && (await mountedRuntime(engine, host));
+    const spec = { ...desired.spec, ...(runtime && { runtime }) };
+    return [{ ...desired, spec, imageId, role: 'backend', dependsOn: [], strategy }];
   });
   const found = regularBalancers(containers);
   const specs = withConnectivity(
@@ -71,14 +75,16 @@ export async function upgradedCluster(
   };
 }
 
-/** A dump needs the client of the running database, even if the image's name has since moved or been pruned. */
+/** The image's name may have been pruned. A dump needs the client of the running database even if the name has moved. */
 async function originalImage(
-  { image, service = '', hasBackupTools }: Spec,
+  { image, service = '', hasBackupTools, runtime }: Spec,
   containers: readonly FoundContainer[],
   engine: Engine,
 ): Promise<string> {
-  const node = hasBackupTools && newestNode(containers, service);
-  const label = node && parseWrapLabel((await engine.finishedImage(node.imageId))?.config.Labels);
+  const node = newestNode(containers, service);
+  if (node && runtime && !(await engine.imageId(image))) return node.imageId;
+  const label =
+    hasBackupTools && node && parseWrapLabel((await engine.finishedImage(node.imageId))?.config.Labels);
   if (!label || (await engine.imageContent(image))?.digest === label.content) return image;
   return (await engine.imageId(label.finishedId)) ?? image;
 }
@@ -96,7 +102,9 @@ async function underlyingOwnImage(image: string, engine: Engine): Promise<string
   if (ownName(image) !== undefined) return image;
   const { [MADE_FROM]: madeFrom, [TITLE]: title = '' } =
     (await engine.finishedImage(image))?.config.Labels ?? {};
-  if (madeFrom !== undefined || !(await engine.hasRuntime(image))) return RUNTIME_IMAGE;
+  if (madeFrom !== undefined) return RUNTIME_IMAGE;
+  if (!(await engine.hasRuntime(image)))
+    return (await engine.canMountRuntime?.()) ? RUNTIME_SOURCE : RUNTIME_IMAGE;
   return ownName(title) === undefined ? undefined : title;
 }
 

@@ -111,6 +111,7 @@ export async function start(container: FoundContainer, context: StepContext): Pr
   await restoreRestartPolicy(container, context);
   if (isLive(container)) return;
   // The command that created it may have been interrupted before this.
+  if (spec?.runtime && container.state === 'created') await context.engine.installRuntime?.(id, spec.runtime);
   const endpoints = spec ? containerEndpoints({ ...container, spec }, context.name) : [];
   const missing = endpoints.slice(1).filter(({ network }) => !container.networks.includes(network));
   await prepare(id, container, missing, context);

@@ -70,7 +70,16 @@ export interface Spec extends RunSettings {
   readonly backup?: BackupEntry;
   /** The image is wrapped with `BACKUP_IMAGE` instead of the runtime, and its own program does not start. */
   readonly hasBackupTools?: true;
+  /**
+   * The ID of the image whose runtime a node mounts, if its own image has none. A desired spec without it accepts any.
+   * It is not part of a release.
+   */
+  readonly runtime?: string;
   readonly extras?: ExtraSettings;
+}
+
+export function withoutRuntime({ runtime: _runtime, ...spec }: Spec): Spec {
+  return spec;
 }
 
 /** The user's container that a sidecar adds to the cluster. */

@@ -18,10 +18,11 @@ export function differences(
   desired: Pick<DesiredContainer, 'spec' | 'imageId'>,
 ): string[] {
   if (!spec) return ['unreadable label'];
-  const { image, env, routes, service, published } = desired.spec;
+  const { image, env, routes, service, published, runtime } = desired.spec;
   const changes: string[] = [];
   if (spec.image !== image) changes.push(`image ${shortImage(spec.image)} -> ${shortImage(image)}`);
   else if (imageId !== desired.imageId) changes.push(`${spec.image} was rebuilt`);
+  else if (runtime && spec.runtime && runtime !== spec.runtime) changes.push('another Rollcall runtime');
   const variables = changedKeys(spec.env, env);
   if (variables.length > 0) changes.push(`environment: ${variables.join(', ')}`);
   if (!isDeepStrictEqual(spec.routes, routes)) changes.push(describeRouteChanges(spec.routes, routes));

@@ -58,6 +58,7 @@ export const specSchema = v.object({
   isFromFile: v.exactOptional(v.literal(true)),
   beforeDeploy: v.exactOptional(v.array(v.string())),
   hasBackupTools: v.exactOptional(v.literal(true)),
+  runtime: v.exactOptional(v.string()),
   isJob: v.exactOptional(v.literal(true)),
   isBuiltIn: v.exactOptional(v.literal(true)),
   backup: v.exactOptional(backupEntry),

@@ -26,8 +26,15 @@ export const HOLDER_SOCKETS = '/var/lib/rollcall-ports';
 /** A gateway and its links share a volume here. */
 export const GATEWAY_DIRECTORY = '/var/lib/rollcall-gateway';
 
+/** A node whose image lacks the runtime has one volume at both of these paths. */
+export const RUNTIME_MOUNTS = ['/opt/rollcall', '/opt/s6'];
+export const RUNTIME_VOLUME_PREFIX = 'rollcall.runtime.';
+/** There, /opt/rollcall/app is a link to this directory, which no mount of the user's covers. */
+export const APP_DIRECTORY = '/.rollcall-app';
+export const RUN_DIRECTORY = '/run/rollcall';
+
 /** Anonymous volumes at these paths hold Rollcall's own files when the root file system is read-only. */
-const RUNTIME_PATHS = [KEY_DIRECTORY, SECRETS_DIRECTORY];
+const RUNTIME_PATHS = [KEY_DIRECTORY, SECRETS_DIRECTORY, APP_DIRECTORY, RUN_DIRECTORY];
 
 /** Docker and Podman name an anonymous volume with 64 random hex digits. */
 export function isAnonymous({ type, source }: Mount): boolean {
@@ -41,6 +48,7 @@ export function isRuntimeVolume(mount: Mount): boolean {
     [HOLDER_SOCKETS, GATEWAY_DIRECTORY, SCHEDULE_DIRECTORY, MONITOR_DIRECTORY].includes(mount.path)
   )
     return true;
+  if (mount.source.startsWith(RUNTIME_VOLUME_PREFIX)) return true;
   return isAnonymous(mount) && RUNTIME_PATHS.includes(mount.path);
 }
 

@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import {
+  CliError,
   type ContainerCreation,
   type ContainerHealth,
   type ContainerHook,
@@ -18,12 +19,15 @@ import {
   type HostPort,
   type LogOptions,
   type Mount,
+  msg,
   type NetworkDefinition,
   parsePlatform,
   type StdoutLine,
   type StdoutOptions,
+  suggest,
   variablesOf,
 } from '@rollcall/deploy';
+import { findRuntimeSource, withoutRuntime } from '@rollcall/deploy/internal';
 import {
   archiveOf,
   type Docker,
@@ -31,6 +35,7 @@ import {
   type ExecConnection,
   entriesOf,
   execIn,
+  hasBuildKit,
   openExec,
   statusOf,
 } from '@rollcall/docker';
@@ -50,10 +55,13 @@ import { engineError, isNotRunning } from './engine-error.ts';
 import { gatewayPartOptions } from './gateway-options.ts';
 import { readHostIpv6 } from './host-ipv6.ts';
 import { asContainer, asHealth, asLife, disposableVolumes } from './inspection.ts';
+import { jobMounts, mountedOptions } from './mounted-runtime.ts';
 import { statPath } from './path-stat.ts';
 import { withVolumes } from './remount.ts';
 import { updateRestartPolicy } from './restart-policy.ts';
+import { RuntimeInstaller } from './runtime-installer.ts';
 import { subpathMounts } from './subpaths.ts';
+import { withUnstartedContainer } from './unstarted-container.ts';
 
 /** A Docker engine, or one with a compatible API. */
 export class DockerEngine extends DockerImageStore implements Engine {
@@ -71,6 +79,7 @@ export class DockerEngine extends DockerImageStore implements Engine {
   readonly #defaults = new Map<string, Promise<ContainerDefaults>>();
   /** The IDs that `reserve` has returned. These containers never run, so their volumes hold no data. */
   readonly #reserved = new Set<string>();
+  readonly #installer = new RuntimeInstaller(this.docker);
 
   constructor(docker: Docker, host: string, variables: DockerVariables = { DOCKER_HOST: host }) {
     super(docker, host);
@@ -212,11 +221,54 @@ export class DockerEngine extends DockerImageStore implements Engine {
     return (await this.ask(`create the container ${name}`, created, [404, 409]))?.id;
   }
 
-  async create(cluster: string, container: DesiredContainer): Promise<string> {
-    const Mounts = await subpathMounts(this.docker, this.host, container.spec);
-    return await this.#create(cluster, container, (defaults) => {
-      const options = containerOptions(cluster, container, defaults);
-      return { ...options, HostConfig: { ...options.HostConfig, Mounts } };
+  async canMountRuntime(): Promise<boolean> {
+    // Podman has no BuildKit. Its volumes and archives differ from Docker's.
+    return await this.ask('report its version', hasBuildKit(this.docker));
+  }
+
+  async create(cluster: string, given: DesiredContainer): Promise<string> {
+    const container = { ...given, spec: withoutRuntime(given.spec) };
+    const [Mounts, source] = await Promise.all([
+      subpathMounts(this.docker, this.host, given.spec),
+      this.#runtimeFor(given),
+    ]);
+    const id = await this.#create(cluster, container, async (defaults) => {
+      if (!source) {
+        const options = containerOptions(cluster, container, defaults);
+        return { ...options, HostConfig: { ...options.HostConfig, Mounts } };
+      }
+      // A new volume takes its mode from the image that mounts it first.
+      for (const bind of jobMounts(cluster, container, defaults.image)) {
+        const first = { Image: source, HostConfig: { Binds: [bind] } };
+        await this.ask(
+          "create a job's volume",
+          withUnstartedContainer(this.docker, first, async () => {}),
+        );
+      }
+      const { HostConfig, ...options } = mountedOptions(cluster, container, defaults, source);
+      return { ...options, HostConfig: { ...HostConfig, Mounts: [...HostConfig.Mounts, ...Mounts] } };
+    });
+    try {
+      if (source) await this.installRuntime(id, source);
+    } catch (error) {
+      await this.remove(id);
+      throw error;
+    }
+    return id;
+  }
+
+  async installRuntime(id: string, source: string): Promise<void> {
+    await this.ask('install the Rollcall runtime', this.#installer.install(id, source));
+  }
+
+  /** The image whose runtime the container mounts; undefined if it needs none. */
+  async #runtimeFor({ role, spec, imageId }: DesiredContainer): Promise<string | undefined> {
+    if (role !== 'backend' || spec.app || !(await this.canMountRuntime()) || (await this.hasRuntime(imageId)))
+      return undefined;
+    const source = await findRuntimeSource(this, spec.runtime);
+    if (source) return source;
+    throw new CliError('IMAGE_ABSENT', `the engine at ${this.host} has no runtime for ${spec.image}`, {
+      advice: msg`Install it with ${suggest('upgrade')}.`,
     });
   }
 
@@ -236,10 +288,12 @@ export class DockerEngine extends DockerImageStore implements Engine {
   async #create(
     cluster: string,
     container: DesiredContainer,
-    optionsFor: (defaults: ContainerDefaults) => { readonly name: string },
+    optionsFor: (
+      defaults: ContainerDefaults,
+    ) => { readonly name: string } | Promise<{ readonly name: string }>,
   ): Promise<string> {
     const Image = await this.referenceFor(cluster, container);
-    const options = { ...optionsFor(await this.containerDefaults(container, Image)), Image };
+    const options = { ...(await optionsFor(await this.containerDefaults(container, Image))), Image };
     const created = this.docker.createContainer(options);
     const { id } = await this.ask(`create the container ${options.name}`, created);
     return id;

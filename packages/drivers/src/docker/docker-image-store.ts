@@ -36,6 +36,7 @@ import {
 } from './image-content.ts';
 import { findOrigin } from './image-origin.ts';
 import { hasRuntime } from './image-runtime.ts';
+import { originalConfig } from './mounted-runtime.ts';
 import { recoverImage } from './recover-image.ts';
 import { shellArchitecture } from './shell-architecture.ts';
 
@@ -80,7 +81,7 @@ export class DockerImageStore implements ImageStore {
 
   async #hadRuntime(imageId: string): Promise<boolean> {
     const container = await this.#containerOf(imageId);
-    if (!container) return false;
+    if (!container || originalConfig(container.Config)) return false;
     return await this.ask(
       'inspect the files of a container',
       containerHasScandir(this.docker.getContainer(container.Id)),
@@ -229,7 +230,8 @@ export class DockerImageStore implements ImageStore {
         log: { Type: '' },
         writableDirectories: [],
       });
-      const recovering = recoverImage(this.docker, container, own, splitName(kept));
+      const Config = originalConfig(container.Config) ?? container.Config;
+      const recovering = recoverImage(this.docker, { ...container, Config }, own, splitName(kept));
       await this.ask(`recover the deleted image of ${container.Name.slice(1)}`, recovering);
     }
     const id = await this.imageId(kept);

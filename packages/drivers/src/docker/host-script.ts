@@ -1,5 +1,6 @@
 import { TEMPORARY_LABEL } from '@rollcall/deploy';
 import type { Docker } from '@rollcall/docker';
+import type Dockerode from 'dockerode';
 
 const BUSYBOX = '/opt/rollcall/bin/busybox';
 
@@ -14,19 +15,25 @@ export async function runInHostNetwork(
   image: string,
   script: string,
 ): Promise<{ exitCode: number; output: string }> {
-  const container = await docker.createContainer({
+  return await runToCompletion(docker, {
     Image: image,
     Entrypoint: [BUSYBOX, 'sh', '-c', script, BUSYBOX],
+    // An engine with userns-remap rejects the host's network without `UsernsMode`.
+    HostConfig: { NetworkMode: 'host', UsernsMode: 'host', CapDrop: ['ALL'] },
+  });
+}
+
+/** Runs a temporary container, and removes it. */
+export async function runToCompletion(
+  docker: Docker,
+  options: Dockerode.ContainerCreateOptions,
+): Promise<{ exitCode: number; output: string }> {
+  const container = await docker.createContainer({
+    ...options,
     Labels: { [TEMPORARY_LABEL]: 'true' },
     // With a terminal, the log has no frames.
     Tty: true,
-    HostConfig: {
-      NetworkMode: 'host',
-      // An engine with userns-remap rejects the host's network otherwise.
-      UsernsMode: 'host',
-      CapDrop: ['ALL'],
-      LogConfig: { Type: 'json-file', Config: {} },
-    },
+    HostConfig: { ...options.HostConfig, LogConfig: { Type: 'json-file', Config: {} } },
   });
   try {
     await container.start();

@@ -81,9 +81,8 @@ export function disposableVolumes(container: Inspected): string[] {
   const isTemporary = !hasRun || container.Config.Labels?.[ONE_OFF_LABEL] !== undefined;
   const isUnused = (mount: Mount) =>
     isTemporary && isAnonymous(mount) && !namedByCreator.includes(mount.source);
-  return mountsOf(container)
-    .filter((mount) => isRuntimeVolume(mount) || isUnused(mount))
-    .map(({ source }) => source);
+  const disposable = mountsOf(container).filter((mount) => isRuntimeVolume(mount) || isUnused(mount));
+  return [...new Set(disposable.map(({ source }) => source))];
 }
 
 /** A copy is part of the release, like the image, so it does not count as a mount. */

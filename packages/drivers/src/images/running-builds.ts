@@ -49,8 +49,10 @@ export async function otherBuilds(
   host: ImageHost,
 ): Promise<OtherBuild[]> {
   const live = containers.filter(isLive);
-  const reading = [...new Set(live.map(({ imageId }) => imageId))].map(async (id): Promise<OtherBuild[]> => {
-    const nodes = live.filter(({ imageId }) => imageId === id);
+  const keyOf = ({ imageId, spec }: FoundContainer) => `${imageId} ${spec?.runtime}`;
+  const images = new Map(live.map((each) => [keyOf(each), each.imageId]));
+  const reading = [...images].map(async ([key, id]): Promise<OtherBuild[]> => {
+    const nodes = live.filter((each) => keyOf(each) === key);
     const [build, mayBeForeign] = await Promise.all([
       readStamp(nodes, engine),
       mayHaveForeignRuntime(engine, id),
@@ -61,10 +63,12 @@ export async function otherBuilds(
     // The files of a runtime from Docker Hub prove nothing.
     if (isCurrent(build, wanted) && !mayBeForeign) return [];
     // Only labels have the commit's date, because a new commit alone must not change an image's files.
-    const images = await Promise.all(
+    const labeled = await Promise.all(
       [id, `rollcall/${name}:latest`].map((each) => engine.finishedImage(each)),
     );
-    const dated = images.map((image) => buildOf(name, image)).find((each) => each?.sources === build.sources);
+    const dated = labeled
+      .map((image) => buildOf(name, image))
+      .find((each) => each?.sources === build.sources);
     return [{ nodes, build, isNewer: isNewer({ ...build, committedAt: dated?.committedAt }, wanted) }];
   });
   return (await Promise.all(reading)).flat();

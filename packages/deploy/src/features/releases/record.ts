@@ -1,6 +1,7 @@
 /** Records the state of a cluster as a release. */
 
 import type { FoundContainer, Spec } from '../../model/container.ts';
+import { withoutRuntime } from '../../model/container.ts';
 import { copiesOf } from '../../model/copies.ts';
 import { differences } from '../../model/differences.ts';
 import { isReleaseName, releaseName } from '../../model/release-name.ts';
@@ -168,7 +169,7 @@ async function record(
         ...key,
         count: countOf(own),
         dependsOn,
-        spec: { release: number, ...newest.spec },
+        spec: { release: number, ...withoutRuntime(newest.spec) },
         ...(image && { image }),
       },
     ];

@@ -30,7 +30,7 @@ const extension = (words: string) => new RegExp(`\\.${anyOf(words)}$`, 'i');
 const directory = (words: string) => new RegExp(`/${anyOf(words)}(?=/)`, 'i');
 
 const SYSTEM = new RegExp(
-  `^/${anyOf(`run(?!/rollcall/home/) var/(run|lock|spool) dev proc sys (opt|etc)/rollcall etc/(ssl|pki|alternatives)
+  `^/${anyOf(`run(?!/rollcall/home/) var/(run|lock|spool) dev proc sys (opt|etc)/rollcall opt/s6 \\.rollcall-app etc/(ssl|pki|alternatives)
     (usr/(local/)?)?(lib(64)?|libexec|include) usr/share/(doc|man|fonts|icons|locale|mime|pixmaps|zoneinfo)
     var/lib/(apt|dpkg|rpm|dnf|nginx|apache2|php|postfix|clamav)`)}(/|$)`,
 );

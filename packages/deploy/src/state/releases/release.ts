@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as v from 'valibot';
 import type { FoundContainer, Spec } from '../../model/container.ts';
+import { withoutRuntime } from '../../model/container.ts';
 import { differences } from '../../model/differences.ts';
 import { specSchema } from '../../model/labels.ts';
 import { withoutLinks } from '../../model/service-names.ts';
@@ -96,7 +97,10 @@ export function releasedContainers(containers: readonly FoundContainer[]): Found
 export function isAsReleased({ spec }: FoundContainer, released: ReleasedService): boolean {
   if (!spec || (spec.image !== released.spec.image && spec.image !== released.image)) return false;
   const { image, release } = released.spec;
-  return isDeepStrictEqual({ release, ...withoutLinks(spec), image }, withoutLinks(released.spec));
+  return isDeepStrictEqual(
+    { release, ...withoutLinks(withoutRuntime(spec)), image },
+    withoutLinks(released.spec),
+  );
 }
 
 /**

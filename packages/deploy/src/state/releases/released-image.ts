@@ -1,6 +1,7 @@
 /** Finds the image of a released service, whose tags may have moved or been pruned. */
 
 import type { ListedImage } from '../../engine/image-store.ts';
+import { findRuntimeSource } from '../../engine/runtime-source.ts';
 import { isWrapped, parseWrapLabel, runtimeOf } from '../../engine/wrap-label.ts';
 import type { FoundContainer } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
@@ -101,8 +102,8 @@ async function untaggedImage(
   const pins = pinsOf(cluster).filter((pin) => pin.image === image);
   const used = new Set([...own, ...pins].map(({ imageId }) => imageId));
   for (const id of used) {
-    if ((await isOriginal(id, image, cluster)) && (role === 'plain' || (await engine.hasRuntime(id))))
-      return id;
+    if (!(await isOriginal(id, image, cluster))) continue;
+    if (role === 'plain' || (await engine.hasRuntime(id)) || (await findRuntimeSource(engine))) return id;
   }
   if (role === 'plain') return undefined;
   const images = await engine.images();

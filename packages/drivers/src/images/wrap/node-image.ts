@@ -22,6 +22,8 @@ import {
   type WrapLabel,
   wrapLabels,
 } from '@rollcall/deploy';
+import { findRuntimeSource, RUNTIME_SOURCE } from '@rollcall/deploy/internal';
+import { impliedPort, PORT } from '../node-config.ts';
 import { DEFERRED_IMAGE, defer, type ImageHost } from '../obtain.ts';
 import { requireImage } from '../require-image.ts';
 import { architectureWarning } from './architecture.ts';
@@ -30,10 +32,14 @@ import { chooseTag } from './wrap-tag.ts';
 
 export { MADE_FROM, RUNTIME_IMAGE };
 
-const PORT = 'ROLLCALL_PORT';
+const lastTasks = new WeakMap<Engine, Promise<unknown>>();
 
-/** Wraps run one after the other: services that share an image would otherwise take its tag from each other. */
-const lastWraps = new WeakMap<Engine, Promise<Wrapped>>();
+/** Concurrent services would otherwise each obtain the runtime, and take the tag of a shared image from each other. */
+function inTurn<T>(engine: Engine, task: () => Promise<T>): Promise<T> {
+  const running = lastTasks.get(engine)?.then(task, task) ?? task();
+  lastTasks.set(engine, running);
+  return running;
+}
 
 export interface WrapOptions {
   /** The app's port, or `none`. Without it, the image must specify the port. */
@@ -59,7 +65,8 @@ export interface Wrapped {
 }
 
 /**
- * Returns the ID of the image to create nodes from: the named image, or its wrapped version if it lacks the runtime.
+ * Returns the ID of the image to create nodes from: the named image, or its wrapped version if it lacks the runtime
+ * and the engine cannot mount that.
  *
  * @param spec the spec of the nodes
  * @throws CliError `IMAGE_ABSENT`, `IMAGE_UNFIT`
@@ -82,17 +89,34 @@ export async function nodeImage(
     }
     return current;
   }
-  const wrapped = await wrap(engine, image, {
+  const options: WrapOptions = {
     commandFor: (port) => commandLine(`up${serviceFlag(service)} --image ${image} -e ${PORT}=${port}`),
     port: configuredPort(env),
     isAutomatic: true,
     hasCommand: Boolean(command?.length || entrypoint || env['ROLLCALL_COMMAND']?.trim()),
     hasBackupTools,
     host,
-  });
+  };
+  const source = hasBackupTools ? undefined : await mountedRuntime(engine, host);
+  if (source !== undefined) {
+    if (source !== DEFERRED_IMAGE) await requireFit(engine, image, source, options);
+    return id;
+  }
+  const wrapped = await wrap(engine, image, options);
   if (!wrapped.isReused)
     host.progress.print(`  added ${addition(hasBackupTools)} to ${image} as ${wrapped.tag}\n`);
   return wrapped.id;
+}
+
+/** Like `findRuntimeSource`, but obtains the image if the engine lacks it. */
+export function mountedRuntime(engine: Engine, host: ImageHost): Promise<string | undefined> {
+  return inTurn(engine, async () => {
+    if (!(await engine.canMountRuntime?.())) return undefined;
+    const unnamed = (await engine.imageId(RUNTIME_SOURCE)) ? undefined : await findRuntimeSource(engine);
+    if (unnamed) return unnamed;
+    const id = await requireImage(engine, RUNTIME_SOURCE, host);
+    return id === DEFERRED_IMAGE ? id : await findRuntimeSource(engine);
+  });
 }
 
 const addition = (hasBackupTools = false) => (hasBackupTools ? 'the backup tools' : 'the Rollcall runtime');
@@ -109,10 +133,7 @@ export async function mayHaveForeignRuntime(engine: Engine, image: string): Prom
  * @throws CliError `IMAGE_ABSENT`, `IMAGE_UNFIT`, `NAME_TAKEN`
  */
 export async function wrap(engine: Engine, name: string, options: WrapOptions): Promise<Wrapped> {
-  const next = () => wrapNow(engine, name, options);
-  const wrapping = lastWraps.get(engine)?.then(next, next) ?? next();
-  lastWraps.set(engine, wrapping);
-  return await wrapping;
+  return await inTurn(engine, () => wrapNow(engine, name, options));
 }
 
 async function wrapNow(engine: Engine, name: string, options: WrapOptions): Promise<Wrapped> {
@@ -126,26 +147,11 @@ async function wrapNow(engine: Engine, name: string, options: WrapOptions): Prom
   const step = `add ${addition(hasBackupTools)} to ${name}`;
   const isDeferred = () => defer(hasBackupTools ? step : name, step, options.host);
   if (runtimeId === DEFERRED_IMAGE && isDeferred()) return original;
-  const [image, content, runtime, listed] = await Promise.all([
-    engine.finishedImage(name),
-    requireContent(engine, name),
-    requireContent(engine, runtimeImage),
+  const [{ image, content, runtime, port }, listed] = await Promise.all([
+    requireFit(engine, name, runtimeImage, options),
     engine.images(),
   ]);
-  if (!image)
-    throw new CliError('IMAGE_ABSENT', `the image "${name}" was removed while this command was running`);
-  if (!hasBackupTools && !options.hasCommand && commandOf(image.config).length === 0) {
-    throw new CliError('IMAGE_UNFIT', `the image "${name}" has no command`, {
-      advice: 'Add an ENTRYPOINT or a CMD to its Dockerfile.',
-    });
-  }
-  const recipe = createRecipe(
-    image,
-    runtimeImage,
-    hasBackupTools ? NO_PORT : resolvePort(image, name, options),
-  );
-  const warning = architectureWarning(name, content, runtime, await engine.architecture());
-  if (warning !== undefined) options.host.progress.warn(warning);
+  const recipe = createRecipe(image, runtimeImage, port);
   const inputs = createHash('sha256')
     .update(JSON.stringify([content.digest, runtime.digest, recipe.dockerfile, [...recipe.files]]))
     .digest('hex');
@@ -164,6 +170,27 @@ async function wrapNow(engine: Engine, name: string, options: WrapOptions): Prom
     wrapLabels({ ...label, source: name, content: content.digest, hasLocalRuntime: true }),
   );
   return { id, tag, isReused: false };
+}
+
+/** Checks that an image can run as a node. @throws CliError `IMAGE_ABSENT`, `IMAGE_UNFIT` */
+async function requireFit(engine: Engine, name: string, runtimeImage: string, options: WrapOptions) {
+  const { hasBackupTools, hasCommand, host } = options;
+  const [image, content, runtime] = await Promise.all([
+    engine.finishedImage(name),
+    requireContent(engine, name),
+    requireContent(engine, runtimeImage),
+  ]);
+  if (!image)
+    throw new CliError('IMAGE_ABSENT', `the image "${name}" was removed while this command was running`);
+  if (!hasBackupTools && !hasCommand && commandOf(image.config).length === 0) {
+    throw new CliError('IMAGE_UNFIT', `the image "${name}" has no command`, {
+      advice: 'Add an ENTRYPOINT or a CMD to its Dockerfile.',
+    });
+  }
+  const port: AppPort | undefined = hasBackupTools ? NO_PORT : resolvePort(image, name, options);
+  const warning = architectureWarning(name, content, runtime, await engine.architecture());
+  if (warning !== undefined) host.progress.warn(warning);
+  return { image, content, runtime, port };
 }
 
 async function requireContent(engine: Engine, name: string): Promise<ImageContent> {
@@ -220,10 +247,9 @@ function resolvePort(
   { port, commandFor, isAutomatic }: WrapOptions,
 ): AppPort | undefined {
   if (port !== undefined && !isAutomatic) return port;
-  if (variablesOf(config)[PORT]) return undefined;
+  const implied = impliedPort(config);
+  if (implied || port !== undefined || variablesOf(config)[PORT]) return implied;
   const ports = exposedPorts(config);
-  if (ports.length === 1) return ports[0];
-  if (port !== undefined) return undefined;
   const why = ports.length === 0 ? 'exposes no port' : `exposes several ports: ${ports.join(', ')}`;
   throw new CliError('IMAGE_UNFIT', `cannot determine the app's port: the image "${name}" ${why}`, {
     advice: [

@@ -1,18 +1,13 @@
 import {
   BACKUP_IMAGE,
   BACKUP_PROGRAM,
-  commandOf,
   ENTRYPOINT_LABEL,
-  entrypointOf,
   HEALTH_FILE,
-  healthText,
   type LocalImage,
   type Recipe,
 } from '@rollcall/deploy';
+import { appFiles, nodeSettings } from '../node-config.ts';
 
-/** The node reads the app's configuration here: see @rollcall/app-handler and its s6 service `app`. */
-const COMMAND = 'opt/rollcall/app/command';
-const ENTRYPOINT = 'opt/rollcall/app/entrypoint';
 const STOP_SIGNAL = 'opt/rollcall/scandir/app/down-signal';
 /** The directories that rollcall/base needs to write to. In a database's image, only root can. */
 const BASE_WRITES = 'opt/rollcall/writes/base';
@@ -34,16 +29,19 @@ export type AppPort = number | 'none';
 export function createRecipe(image: LocalImage, runtime: string, port: AppPort | undefined): Recipe {
   const isBackup = runtime === BACKUP_IMAGE;
   const config = isBackup ? { Cmd: [BACKUP_PROGRAM, 'backup'], StopSignal: 'SIGTERM' } : image.config;
-  const health = healthText(config.Healthcheck, config.Shell);
+  const { 'health.json': health, ...commands } = appFiles(config);
+  // The order is part of the digest by which an earlier result is found.
   const files = new Map([
-    [`app/${COMMAND}`, nulTerminated(commandOf(config))],
-    [`app/${ENTRYPOINT}`, nulTerminated(entrypointOf(config))],
+    ...Object.entries(commands).map(([name, text]) => [`app/opt/rollcall/app/${name}`, text] as const),
     ...(config.StopSignal ? [[`app/${STOP_SIGNAL}`, `${signalForS6(config.StopSignal)}\n`] as const] : []),
     ...(health ? [[`app/${HEALTH_FILE}`, health] as const] : []),
     ...(isBackup ? [[`app/${BASE_WRITES}`, ''] as const] : []),
   ]);
-  const { StartPeriod } = config.Healthcheck ?? {};
-  const startPeriod = StartPeriod ? `--start-period=${Math.ceil(StartPeriod / 1e9)}s ` : '';
+  const { Entrypoint, StopSignal, Healthcheck, Labels } = nodeSettings(config);
+  const { Test, Interval, Timeout, Retries, StartPeriod } = Healthcheck;
+  const seconds = (ns: number) => `${Math.ceil(ns / 1e9)}s`;
+  const timing = `--interval=${seconds(Interval)} --timeout=${seconds(Timeout)} --retries=${Retries}`;
+  const startPeriod = StartPeriod ? `--start-period=${seconds(StartPeriod)} ` : '';
   const dockerfile = [
     `FROM ${runtime} AS runtime`,
     `FROM ${ORIGINAL_TAG}`,
@@ -54,19 +52,13 @@ export function createRecipe(image: LocalImage, runtime: string, port: AppPort |
     'COPY app/ /',
     ...(port === undefined ? [] : [`ENV ROLLCALL_PORT=${port}`]),
     ...(isBackup ? ['ENV ROLLCALL_COMMAND=""'] : []),
-    // Encoded, because a Dockerfile interprets quotes, backslashes and dollar signs.
-    `LABEL ${ENTRYPOINT_LABEL}="${encodeURIComponent(JSON.stringify(entrypointOf(config)))}"`,
-    // This signal is for the container. The app receives the original image's.
-    'STOPSIGNAL SIGTERM',
-    `HEALTHCHECK --interval=30s --timeout=4s --retries=2 ${startPeriod}CMD ["/opt/rollcall/healthcheck"]`,
-    'ENTRYPOINT ["/opt/rollcall/init"]',
+    `LABEL ${ENTRYPOINT_LABEL}="${Labels[ENTRYPOINT_LABEL]}"`,
+    `STOPSIGNAL ${StopSignal}`,
+    `HEALTHCHECK ${timing} ${startPeriod}CMD ${JSON.stringify(Test.slice(1))}`,
+    `ENTRYPOINT ${JSON.stringify(Entrypoint)}`,
     'CMD []',
   ];
   return { finishedId: image.id, dockerfile: `${dockerfile.join('\n')}\n`, files };
-}
-
-function nulTerminated(words: readonly string[]): string {
-  return words.map((word) => `${word}\0`).join('');
 }
 
 /** The first real-time signal that a program can use. glibc and musl reserve some below it. */

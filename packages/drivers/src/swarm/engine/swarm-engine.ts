@@ -110,6 +110,11 @@ export class SwarmEngine extends DockerEngine {
     return [...withNeighbors(others, state), ...taskContainers(cluster, state)];
   }
 
+  /** Swarm may start a task on a host whose volume nobody has filled. */
+  override async canMountRuntime(): Promise<boolean> {
+    return false;
+  }
+
   /** Works once for each container. Its old name stays taken until it is removed. */
   override async rename(id: string, name: string): Promise<void> {
     await this.reserve(renameMarker(id), { [NEW_NAME_LABEL]: name });
