@@ -35,7 +35,7 @@ LABEL rollcall.service-names=supported rollcall.port-holders=supported rollcall.
 # It has export-runtime.
 LABEL rollcall.runtime-volume=supported
 # The version of the gateway. Raise it when running gateways should be replaced.
-LABEL rollcall.gateway=1
+LABEL rollcall.gateway=2
 
 # HTTP, HTTPS, the dashboard and metrics, and the runtime API (disabled by default).
 EXPOSE 80 443 1936 9999

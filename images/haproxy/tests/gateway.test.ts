@@ -149,6 +149,20 @@ it('a ClientHello that arrives in pieces is routed', async () => {
   raw.destroy();
 });
 
+it('a ClientHello that spans two TLS records reaches no app', async () => {
+  const raw = client.connect('https');
+  const record = (body: Buffer) => Buffer.from([22, 3, 1, body.length >> 8, body.length & 255, ...body]);
+  const socket = new Duplex({
+    read() {},
+    write: (hello: Buffer) =>
+      raw.write(Buffer.concat([hello.subarray(5, 60), hello.subarray(60)].map(record))),
+  });
+  const tls = connectTls({ socket, servername: 'blog.localhost' });
+  await new Promise((resolve) => raw.on('data', resolve).on('error', resolve).on('close', resolve));
+  expect(raw.bytesRead).toBe(0);
+  tls.destroy();
+});
+
 it('an unknown host, or one whose link does not run, reaches no app', async () => {
   await apply(tableWith(...linesOf('wiki')));
   expect(await client.outcome('http://wiki.test')).toBe('503');

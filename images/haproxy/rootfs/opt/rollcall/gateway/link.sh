@@ -10,10 +10,11 @@ run_link() {
   http=$!
   /opt/rollcall/bin/hold-port "$app.https" $PORTS/gateway.https &
   https=$!
+  watch_changes $SHARED $SHARED/apps $http $https
   while is_running $http && is_running $https; do
     copy_hosts "$app.hosts" $PORTS/gateway.hosts || echo 'cannot pass the list of hosts to the balancers' >&2
     copy_time $SHARED/pulse $PORTS/gateway.pulse 2> /dev/null || true
-    pause 0.2
+    await_change
   done
   fail $EX_SOFTWARE 'hold-port has exited'
 }

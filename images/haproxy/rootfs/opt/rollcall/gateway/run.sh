@@ -3,8 +3,6 @@
 STOP_SECONDS=30
 # Writes can fail on a full disk, which must not stop a gateway that works.
 RETRY_SECONDS=5
-# A round takes 0.2 s.
-ROUNDS_PER_PULSE=25
 
 run_gateway() {
   is_stopping=false
@@ -18,19 +16,21 @@ run_gateway() {
   exec 4< $SHARED
   register
   start_haproxy
+  watch_changes $SHARED $PORTS $haproxy
   while ! $is_stopping; do
     is_running $haproxy || fail $EX_SOFTWARE 'HAProxy has exited'
     # The descriptors are the versions that were loaded last.
     if [ ! $TABLE -ef /dev/fd/3 ] || [ ! $MOVED -ef /dev/fd/8 ] || is_any_new $holders; then follow_table; fi
-    round=$(((${round:-0} + 1) % ROUNDS_PER_PULSE))
-    [ $round != 1 ] || pulse
-    pause 0.2
+    read -r -d . now < /proc/uptime
+    [ $now -lt ${next_pulse:-0} ] || pulse
+    $is_stopping || await_change
   done
   stop_haproxy
 }
 
 # The links pass this file's time on, so that the apps' monitors notice when clients no longer get through.
 pulse() {
+  next_pulse=$((now + PULSE_SECONDS))
   for holder in ${holders:-}; do
     s6-ipcclient -l 0 "$PORTS/$holder.gateway/socket" true 2> /dev/null || return 0
   done
@@ -84,6 +84,7 @@ follow_table() {
     echo "cannot load the table; trying again in $RETRY_SECONDS s" >&2
     exec 3<&-
     pause $RETRY_SECONDS
+    echo >&9
   fi
 }
 
