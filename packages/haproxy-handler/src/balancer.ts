@@ -26,6 +26,7 @@ import type { Https } from './https/https.ts';
 import type { Lock } from './lock.ts';
 import type { Maintenance } from './maintenance.ts';
 import { otherBalancers } from './other-balancers.ts';
+import type { PollPace } from './reconciliation/poll-pace.ts';
 import type { BalancerState, Reconciler, ReconcilerOptions } from './reconciliation/reconciler.ts';
 import type { NodeResponseCounter } from './requests/node-responses.ts';
 import type { RedirectLoops } from './requests/redirect-loops.ts';
@@ -66,6 +67,7 @@ export interface BalancerOptions {
   readonly history: EventHistory;
   readonly maintenance: Pick<Maintenance, 'services' | 'follow' | 'update'>;
   readonly responses: Pick<NodeResponseCounter, 'follow'>;
+  readonly pace?: PollPace;
   readonly redirectLoops?: RedirectLoops;
   /** Undefined if HTTPS is disabled or failed to start. */
   readonly https?: Https | undefined;
@@ -125,7 +127,7 @@ export class Balancer implements RunningRole {
     if (options.gate?.isOpen === false) options.context.healthy(NOT_ACCEPTING);
     // Both kinds of holders share one directory.
     (options.portHolders ?? options.names)?.watch(() => this.#refresh());
-    this.#poll = setInterval(() => this.#refresh(), POLL_INTERVAL_MS);
+    this.#poll = setInterval(() => (options.pace?.isDue() ?? true) && this.#refresh(), POLL_INTERVAL_MS);
     void this.reconcile();
   }
 
@@ -399,6 +401,7 @@ export class Balancer implements RunningRole {
     const status = JSON.stringify([this.status(), problem, this.#files.problem]);
     if (status === this.#lastStatus) return;
     this.#lastStatus = status;
+    this.#options.pace?.noteChange();
     // A rejected template does not make the node unhealthy while the last known good one works.
     const haproxyProblem =
       problem && !this.#isStopping ? (startProblem ?? configuration.problem ?? problem) : undefined;

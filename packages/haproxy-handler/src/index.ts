@@ -22,6 +22,7 @@ import { PageServer } from './page/page-server.ts';
 import { listenForPasswords } from './passwords/password-socket.ts';
 import * as paths from './paths.ts';
 import { STATS_PORT, WEB_PORT } from './ports.ts';
+import { PollPace } from './reconciliation/poll-pace.ts';
 import { Reconciler } from './reconciliation/reconciler.ts';
 import { metricsText } from './requests/metrics.ts';
 import { NodeResponseCounter } from './requests/node-responses.ts';
@@ -109,11 +110,13 @@ async function start(context: Context<BalancerConfig>): Promise<Balancer> {
   const requests = new RequestStatistics();
   const responses = new NodeResponseCounter();
   const redirectLoops = new RedirectLoops(steadyNow);
+  const pace = new PollPace();
   let connections: NodeConnections | undefined;
   await RequestSource.listen(
     paths.REQUESTS_SOCKET,
     {
       add: (request) => {
+        pace.noteRequest();
         requests.add(request);
         responses.add(request);
         connections?.requestEnded(request);
@@ -160,6 +163,7 @@ async function start(context: Context<BalancerConfig>): Promise<Balancer> {
   const reservedPorts = servesNames(config) ? [...ports, ...(config.publishedPorts ?? [])] : undefined;
   const balancer = new Balancer({
     context,
+    pace,
     haproxy,
     lock,
     connections: (onChange) => {

@@ -1,11 +1,10 @@
 import { stat } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { dirname, join } from 'node:path';
+import { PULSE_FILE } from './holder-directory.ts';
 import type { NameHolders } from './name-holders.ts';
 import type { PortHolderDirectory } from './port-holders.ts';
 
-/** The link touches this file every 5 s while the gateway and its holders run. Earlier versions never create it. */
-const PULSE_FILE = 'gateway.pulse';
 const PULSE_TIMEOUT_MS = 30_000;
 const HANDOVER_TIMEOUT_MS = 60_000;
 

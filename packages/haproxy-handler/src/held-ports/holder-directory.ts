@@ -1,5 +1,8 @@
 import { watch } from 'node:fs';
 
+/** The link touches this file every 5 s while the gateway and its holders run. Earlier versions never create it. */
+export const PULSE_FILE = 'gateway.pulse';
+
 export interface Holder {
   readonly socket: string;
   /** The socket's timestamp. It changes whenever the holder's ports must be taken again, as after its restart. */
@@ -36,7 +39,10 @@ export abstract class HolderDirectory<Holders> {
 
   watch(onChange: () => void): void {
     try {
-      watch(this.#path, { persistent: false }, onChange).on('error', () => undefined);
+      watch(this.#path, { persistent: false }, (_, name) => name !== PULSE_FILE && onChange()).on(
+        'error',
+        () => undefined,
+      );
     } catch {
       // The host is out of inotify instances. Each reconciliation reads the directory anyway.
     }
