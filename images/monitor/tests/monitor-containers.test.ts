@@ -94,13 +94,3 @@ it('stops its heartbeat while the webhook rejects a problem, and announces that 
   await app.tell({ expected: { services: [], balancers: [] } });
   await app.next('resolved down a', 'resolved down b', 'resolved down c');
 });
-
-it('finds a crash loop that is too slow for Docker to delay the restarts', async () => {
-  await app.monitor.container.stop();
-  await app.startMonitor({ intervalMs: 10_000 });
-  const cmd = ['sh', '-c', 'sleep 11; exit 1'];
-  const { container, expected } = await app.startPlain('cache', [], { image: 'rollcall/os', cmd });
-  await app.cluster.stage.docker.getContainer(container.id).update({ RestartPolicy: { Name: 'always' } });
-  await app.tell({ quietSeconds: 0, expected: { services: [expected], balancers: [] } });
-  await app.next('firing crash-loop cache');
-});

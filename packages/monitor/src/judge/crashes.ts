@@ -4,7 +4,7 @@ import { containersOf, type Expected } from '../protocol.ts';
 import { type Finding, HOUR, MINUTE } from './finding.ts';
 
 const FAST_LOOP = { crashes: 3, within: 10 * MINUTE };
-export const SLOW_LOOP = { crashes: 5, within: HOUR };
+const SLOW_LOOP = { crashes: 5, within: HOUR };
 
 interface History {
   /** How many checks ago its latest crashes were, newest first. */

@@ -46,16 +46,10 @@ it('notices a restart between two checks, and probes again', async () => {
   expect(network.probes).toBe(2);
 });
 
-it('samples a container more often for 90 checks after each start, but not while it is down', async () => {
-  const { network, watch, check } = setUp('greets');
-  for (let count = 0; count < 89; count += 1) await check();
-  expect(await watch.sample()).toBe(50);
+it('samples at most four times a second, also after a start', async () => {
+  const { watch, check } = setUp('greets');
   await check();
   expect(await watch.sample()).toBeGreaterThanOrEqual(250);
-  network.names.pop();
-  expect(await watch.sample()).toBeGreaterThanOrEqual(250);
-  network.names.push('db');
-  expect(await watch.sample()).toBe(50);
 });
 
 it("blames no container while Docker's DNS is down", async () => {

@@ -1,7 +1,6 @@
 /** Watches containers that are not nodes. Docker's DNS resolves a container's name only while it runs. */
 
 import { Resolver } from 'node:dns/promises';
-import { SLOW_LOOP } from '../judge/crashes.ts';
 import type { PlainService } from '../protocol.ts';
 import type { SeenContainer } from './observation.ts';
 import { type ProbeResult, probe } from './probe.ts';
@@ -13,10 +12,6 @@ const CHECKS_PER_PROBE = 6;
 /** An image may expose a range. */
 const PORTS_MAX = 8;
 const SAMPLE_INTERVAL_MS = 500;
-/** An idle Docker restarts a container between two samples, so one that has started recently gets this many times more. */
-const RECENT_SAMPLES = 10;
-/** A start is recent for this many checks, which is the longest time between the exits of a crash loop. */
-const RECENT_CHECKS = SLOW_LOOP.within / (SLOW_LOOP.crashes - 1);
 /** These take longer than the minute for which Docker may delay a restart. */
 const SAMPLES_AFTER_EXIT = 300;
 /** A frozen MySQL counts the queued probes once it continues. This keeps those of a year below its limit of 100. */
@@ -49,8 +44,6 @@ interface Watched {
   hasExited: boolean;
   uptime: number;
   starts: number;
-  /** Its `uptime` at its last start. */
-  startedAt: number;
   /** The lookups that have failed in a row. */
   misses: number;
   /** The number of checks for which the last successful probe still counts. */
@@ -61,15 +54,10 @@ interface Watched {
   ports?: readonly number[] | undefined;
 }
 
-function hasStartedRecently({ address, uptime, startedAt }: Watched): boolean {
-  return address !== undefined && uptime - startedAt < RECENT_CHECKS;
-}
-
 export class ContainerWatch {
   readonly #network: Network;
   readonly #ownName: string;
   #watched: readonly Watched[] = [];
-  #samples = 0;
 
   /** @param ownName a name that resolves whenever Docker's DNS works */
   constructor(network: Network, ownName: string) {
@@ -79,12 +67,8 @@ export class ContainerWatch {
 
   /** Looks for restarts between checks. @returns the milliseconds until the next sample */
   async sample(): Promise<number> {
-    const recent = this.#watched.filter(hasStartedRecently);
     // Docker forwards unknown names to the host's resolver, so those of containers that stay down wait for a check.
-    const all = this.#watched.filter(({ misses }) => misses < SAMPLES_AFTER_EXIT);
-    this.#samples += 1;
-    await this.#lookUp(recent.length > 0 && this.#samples % RECENT_SAMPLES > 0 ? recent : all);
-    if (this.#watched.some(hasStartedRecently)) return SAMPLE_INTERVAL_MS / RECENT_SAMPLES;
+    await this.#lookUp(this.#watched.filter(({ misses }) => misses < SAMPLES_AFTER_EXIT));
     // A fixed interval could miss every restart of a container that crashes at a multiple of it.
     return SAMPLE_INTERVAL_MS * (0.5 + Math.random());
   }
@@ -101,7 +85,6 @@ export class ContainerWatch {
         hasExited: false,
         uptime: 0,
         starts: 0,
-        startedAt: 0,
         misses: 0,
         validFor: 0,
         ...known,
@@ -128,8 +111,7 @@ export class ContainerWatch {
     for (const [index, watched] of all.entries()) {
       if (watched.address && !addresses[index])
         Object.assign(watched, { hasExited: true, validFor: 0, ports: undefined, hung: undefined });
-      if (!watched.address && addresses[index])
-        Object.assign(watched, { starts: watched.starts + 1, startedAt: watched.uptime });
+      if (!watched.address && addresses[index]) watched.starts += 1;
       watched.misses = addresses[index] ? 0 : watched.misses + 1;
       watched.address = addresses[index];
     }
