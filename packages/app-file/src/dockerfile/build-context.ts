@@ -9,7 +9,10 @@ import { Dockerignore, PathPattern } from './dockerignore.ts';
 const ENV_FILE = '.env';
 
 export interface BuildFacts extends DockerfileFacts {
+  readonly context: string;
   readonly dockerignore: string;
+  /** Its path, even if it does not exist. */
+  readonly ignoreFile: string;
   /** The path of a `.env` file that the build would copy into the image. */
   readonly leakedEnvFile: string | undefined;
 }
@@ -21,18 +24,28 @@ export async function readBuild(build: Build, directory: string): Promise<BuildF
   const text = build.dockerfile_inline ?? (await readIfPossible(dockerfile));
   if (text === undefined) return undefined;
   const facts = parseDockerfile(text, build.target);
-  const ignored =
-    (await readIfPossible(`${dockerfile}.dockerignore`)) ??
-    (await readIfPossible(join(context, '.dockerignore')));
+  const own = `${dockerfile}.dockerignore`;
+  const ignoreFile = existsSync(own) ? own : join(context, '.dockerignore');
+  const ignored = await readIfPossible(ignoreFile);
   const envFile = join(context, ENV_FILE);
   const isLeaked = existsSync(envFile) && copiesEnvFile(facts.sources, ignored ?? '');
-  return { ...facts, dockerignore: ignored ?? '', leakedEnvFile: isLeaked ? envFile : undefined };
+  return {
+    ...facts,
+    context,
+    ignoreFile,
+    dockerignore: ignored ?? '',
+    leakedEnvFile: isLeaked ? envFile : undefined,
+  };
 }
 
-export function copiesEnvFile(sources: readonly string[], dockerignore: string): boolean {
-  const isCopied = (source: string) => new PathPattern(clean(source) || '**').depthIn(ENV_FILE) > 0;
+export const copiesEnvFile = (sources: readonly string[], dockerignore: string) =>
+  copies(ENV_FILE, sources, dockerignore);
+
+/** @param path relative to the context */
+export function copies(path: string, sources: readonly string[], dockerignore: string): boolean {
+  const isCopied = (source: string) => new PathPattern(clean(source) || '**').depthIn(path) > 0;
   try {
-    return !new Dockerignore(dockerignore).ignores(ENV_FILE) && sources.some(isCopied);
+    return !new Dockerignore(dockerignore).ignores(path) && sources.some(isCopied);
   } catch {
     // The build reports an invalid pattern.
     return true;
@@ -40,7 +53,7 @@ export function copiesEnvFile(sources: readonly string[], dockerignore: string):
 }
 
 /** Returns a path relative to the context; empty for the context itself. */
-function clean(path: string): string {
+export function clean(path: string): string {
   return posix.resolve('/', path).slice(1);
 }
 

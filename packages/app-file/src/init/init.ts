@@ -9,6 +9,7 @@ import { staysPublic } from './close-ports.ts';
 import { complete } from './complete.ts';
 import { Draft } from './draft.ts';
 import { backupHint, explanations, leakWarnings, nodeWarnings } from './explain.ts';
+import { ignoreComposeFiles } from './ignore-files.ts';
 import { type Service, ServiceReader } from './services.ts';
 import { findSources, writeSource } from './sources.ts';
 
@@ -22,7 +23,11 @@ export interface InitResult {
   readonly path: string;
   readonly isNew: boolean;
   /** The files that were written, with one line for each change. */
-  readonly edits: readonly { readonly path: string; readonly changes: readonly string[] }[];
+  readonly edits: readonly {
+    readonly path: string;
+    readonly isNew?: boolean;
+    readonly changes: readonly string[];
+  }[];
   readonly warnings: readonly Text[];
   /** The reasons for its choices. */
   readonly notes: readonly Text[];
@@ -69,10 +74,17 @@ export async function initAppFile(directory: string, options: InitOptions): Prom
   const edited = files.filter(({ source, draft }) => draft.text !== source.text);
   // The main file is last, so that a failure cannot leave it with a server while another file has open ports.
   for (const { source, draft } of edited.toReversed()) await writeSource(source, draft.text);
+  const ignored = await ignoreComposeFiles(
+    [...drafts.keys()],
+    services.flatMap(({ dockerfile }) => dockerfile ?? []),
+  );
   return {
     path,
     isNew,
-    edits: edited.map(({ source, draft }) => ({ path: source.path, changes: draft.changes })),
+    edits: [
+      ...edited.map(({ source, draft }) => ({ path: source.path, changes: draft.changes })),
+      ...ignored,
+    ],
     notes: [
       ...explanations(choices, services),
       ...(hasServer && !top.get([EXTENSION, 'backup']) ? backupHint(services) : []),

@@ -66,7 +66,7 @@ export const init = defineCommand({
     const file = relative(directory, path);
     if (edits.length === 0) stdout.write(`${file} needs no changes\n`);
     for (const edit of edits) {
-      const headline = `${isNew ? 'Created' : 'Updated'} ${relative(directory, edit.path)}:`;
+      const headline = `${(edit.isNew ?? isNew) ? 'Created' : 'Updated'} ${relative(directory, edit.path)}:`;
       stdout.write([headline, ...edit.changes.map((change) => `  ${change}`), ''].join('\n'));
     }
     host.print(list('Notes:', notes, createPaint(stdout)));

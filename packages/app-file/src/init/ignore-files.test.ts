@@ -1,0 +1,23 @@
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { type InitOptions, initAppFile } from './init.ts';
+
+it.each([
+  ['COPY . .', undefined, 'compose.yaml\n'],
+  ['COPY . .', '\uFEFFlog\r\ntmp', '\uFEFFlog\r\ntmp\r\ncompose.yaml\r\n'],
+  ['COPY . .', '*.yaml\n', '*.yaml\n'],
+  ['COPY . .', '*\n!compose.yaml\n', '*\n!compose.yaml\n'],
+  ['COPY src .', undefined, undefined],
+  ['COPY *.yaml /etc/\nCOPY . .', undefined, undefined],
+])('with %j, init changes .dockerignore from %j to %j, once', async (copy, before, after) => {
+  const directory = await mkdtemp(join(tmpdir(), 'ignore-'));
+  onTestFinished(() => rm(directory, { recursive: true }));
+  const file = join(directory, '.dockerignore');
+  await writeFile(join(directory, 'Dockerfile'), `FROM node\n${copy}\nEXPOSE 3000\n`);
+  if (before) await writeFile(file, before);
+  await initAppFile(directory, {} as InitOptions);
+  expect((await initAppFile(directory, {} as InitOptions)).edits).toEqual([]);
+  expect(await readFile(file, 'utf8').catch(() => undefined)).toBe(after);
+});
