@@ -60,3 +60,17 @@ test('without a handler, the state is an empty line, and its loop exits with its
   loop.child.stdin?.write('\n');
   expect((await loop).stdout).toBe('=\n');
 });
+
+test("a loop's requests run concurrently, and their results keep their order", async () => {
+  const waiting: (() => void)[] = [];
+  const server = createServer(({ url = '' }, response) => {
+    if (waiting.unshift(() => response.writeHead(Number(url.slice(1))).end()) === 2)
+      for (const respond of waiting) respond();
+  });
+  const target = { address: '127.0.0.1', port: await portOf(server), timeoutMs: 60_000, bodyMs: 60_000 };
+  const loop = run(requestProgram);
+  loop.child.stdout?.on('data', (text) => text.includes('404') && loop.child.stdin?.end());
+  for (const path of ['/200', '/not valid', '/404'])
+    loop.child.stdin?.write(`${JSON.stringify({ ...target, path })}\n`);
+  expect((await loop).stdout).toBe('={"status":200}\n=\n={"status":404}\n');
+});

@@ -51,37 +51,55 @@ export interface SentRequest {
   readonly bodyMs: number;
 }
 
-/** Takes a `SentRequest`, and prints the status and the location, or the error. Both are JSON. */
-export function requestProgram({ load, process }: System, json: string): void {
-  const { protocol, address, port, path, headers, timeoutMs, bodyMs }: SentRequest = JSON.parse(json);
-  let isDone = false;
-  const done = (result: object) => {
-    if (!isDone) process.stdout.write(JSON.stringify(result), () => process.exit());
-    isDone = true;
-  };
-  const fail = (error: NodeJS.ErrnoException) => done({ error: error.code ?? error.message });
-  const timeout = setTimeout(() => done({ error: 'timeout' }), timeoutMs);
-  if (protocol === 'h2c') {
-    const { host, ...others } = headers;
-    load('node:http2')
-      .connect(`http://${address.includes(':') ? `[${address}]` : address}:${port}`)
-      .on('error', fail)
-      .request({ ...others, ':path': path, ':authority': host })
-      .on('error', fail)
-      .on('response', (response) => done({ status: response[':status'], location: response.location }));
-    return;
-  }
-  const options = { host: address, port, path, headers, rejectUnauthorized: false };
-  (protocol === 'https' ? load('node:https') : load('node:http'))
-    .get(options)
-    .on('error', fail)
-    .on('response', (response) => {
-      const report = () => done({ status: response.statusCode, location: response.headers.location });
-      clearTimeout(timeout);
-      setTimeout(report, bodyMs);
-      response
-        .on('end', report)
-        .on('error', () => done({ error: 'truncated' }))
-        .resume();
+/**
+ * Takes a `SentRequest`, and prints the status and the location, or the error. Both are JSON. Without an argument, it is
+ * the loop of a `PolledProgram`, whose requests run concurrently.
+ */
+export async function requestProgram({ load, process }: System, json?: string): Promise<void> {
+  const send = (text: string) =>
+    new Promise<string>((resolve) => {
+      const { protocol, address, port, path, headers, timeoutMs, bodyMs }: SentRequest = JSON.parse(text);
+      let connection: { destroy(): void };
+      const done = (result: object) => {
+        resolve(JSON.stringify(result));
+        connection?.destroy();
+      };
+      const fail = (error: NodeJS.ErrnoException) => done({ error: error.code ?? error.message });
+      const timeout = setTimeout(() => done({ error: 'timeout' }), timeoutMs);
+      if (protocol === 'h2c') {
+        const { host, ...others } = headers;
+        const session = load('node:http2').connect(
+          `http://${address.includes(':') ? `[${address}]` : address}:${port}`,
+        );
+        connection = session.on('error', fail);
+        session
+          .request({ ...others, ':path': path, ':authority': host })
+          .on('error', fail)
+          .on('response', (response) => done({ status: response[':status'], location: response.location }));
+        return;
+      }
+      const options = { host: address, port, path, headers, rejectUnauthorized: false, agent: false };
+      connection = (protocol === 'https' ? load('node:https') : load('node:http'))
+        .get(options)
+        .on('error', fail)
+        .on('response', (response) => {
+          const report = () => done({ status: response.statusCode, location: response.headers.location });
+          clearTimeout(timeout);
+          setTimeout(report, bodyMs);
+          response
+            .on('end', report)
+            .on('error', () => done({ error: 'truncated' }))
+            .resume();
+        });
+    }).catch(() => '');
+  if (json) return void process.stdout.write(await send(json), () => process.exit());
+  const idle = setTimeout(() => process.exit(), 60_000);
+  let printing: Promise<unknown> = Promise.resolve();
+  load('node:readline')
+    .createInterface(process.stdin)
+    .on('close', () => process.exit())
+    .on('line', (line) => {
+      idle.refresh();
+      printing = Promise.all([send(line), printing]).then(([text]) => process.stdout.write(`=${text}\n`));
     });
 }

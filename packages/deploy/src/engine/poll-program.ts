@@ -15,9 +15,14 @@ export interface PolledProgram {
    * closes, which also happens when this process is killed.
    */
   readonly loop: readonly string[];
+  /** The line for the loop; empty by default. */
+  readonly input?: string;
+  /** How long the program itself may wait. */
+  readonly waitsMs?: number;
+  /** Its loop is closed when it has not been used for this long. */
+  readonly idleMs?: number;
 }
 
-/** A loop is closed when it has not been used for this long. */
 const IDLE_MS = 5_000;
 /** The loop of a paused container never responds, whereas the engine rejects a new exec at once. */
 const RESPONSE_TIMEOUT_MS = 3_000;
@@ -32,15 +37,15 @@ const pollers = new WeakMap<Engine, Map<string, Poller>>();
 export async function pollProgram(
   engine: Engine,
   id: string,
-  { program, args, loop }: PolledProgram,
+  { program, args, loop, input = '', waitsMs = 0, idleMs = IDLE_MS }: PolledProgram,
 ): Promise<string | undefined> {
   const active = pollers.get(engine) ?? new Map<string, Poller>();
   pollers.set(engine, active);
   const key = JSON.stringify([id, loop]);
   const open = () => engine.openExec(id, loop);
-  const poller = active.get(key) ?? new Poller(open, () => active.delete(key));
+  const poller = active.get(key) ?? new Poller(open, idleMs, () => active.delete(key));
   active.set(key, poller);
-  const line = await poller.request();
+  const line = await poller.request(input, waitsMs);
   if (line !== undefined) return line === '' ? undefined : line;
   const result = await execProgram(engine, id, program, args);
   return result?.exitCode === 0 ? result.stdout : undefined;
@@ -52,15 +57,15 @@ class Poller {
   readonly #idle: NodeJS.Timeout;
   #loop: Promise<Loop | undefined> | undefined;
 
-  constructor(open: () => Promise<ExecConnection | undefined>, onIdle: () => void) {
+  constructor(open: () => Promise<ExecConnection | undefined>, idleMs: number, onIdle: () => void) {
     this.#open = open;
     this.#idle = setTimeout(() => {
       onIdle();
       void this.#loop?.then((loop) => loop?.close());
-    }, IDLE_MS).unref();
+    }, idleMs).unref();
   }
 
-  async request(): Promise<string | undefined> {
+  async request(input: string, waitsMs: number): Promise<string | undefined> {
     this.#idle.refresh();
     // Engine errors are ignored here, because the caller's fallback reports them.
     this.#loop ??= this.#open().then(
@@ -69,7 +74,7 @@ class Poller {
     );
     const opening = this.#loop;
     const loop = await opening;
-    const line = await loop?.request();
+    const line = await loop?.request(input, waitsMs);
     if (line === undefined && !loop?.isMissing && this.#loop === opening) this.#loop = undefined;
     return line;
   }
@@ -91,11 +96,11 @@ class Loop {
   }
 
   /** Undefined if the loop has exited or does not respond. */
-  async request(): Promise<string | undefined> {
+  async request(input: string, waitsMs: number): Promise<string | undefined> {
     if (!this.#connection.writable) return undefined;
-    const timeout = setTimeout(() => this.close(), RESPONSE_TIMEOUT_MS);
+    const timeout = setTimeout(() => this.close(), RESPONSE_TIMEOUT_MS + waitsMs);
     const response = new Promise<string | undefined>((resolve) => this.#waiting.push(resolve));
-    this.#connection.write('\n');
+    this.#connection.write(`${input}\n`);
     return await response.finally(() => clearTimeout(timeout));
   }
 

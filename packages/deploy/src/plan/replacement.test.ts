@@ -6,7 +6,7 @@ import type { Batch } from './batches.ts';
 import { replacement } from './replacement.ts';
 import { operationsOf, outline, planFor } from './test-plans.ts';
 
-function steps(count: number, strategy: Strategy = {}, watchMs = 5_000, extras = {}) {
+function steps(count: number, strategy: Strategy = {}, watchMs = 5_000, extras = {}, desired = {}) {
   const old = Array.from({ length: count }, (_, index) => foundContainer(`s${index + 1}`));
   const spec = { image: 'my-app:2', env: {}, service: 'web', extras };
   const web: Workload = {
@@ -18,7 +18,7 @@ function steps(count: number, strategy: Strategy = {}, watchMs = 5_000, extras =
     dependsOn: [],
     strategy,
   };
-  return planFor(old, { workloads: [web] }, { watchMs }).steps;
+  return planFor(old, { workloads: [web], ...desired }, { watchMs }).steps;
 }
 
 const rollbackOf = (all: readonly Step[]) => outline(all.flatMap(({ rollback }) => rollback ?? []));
@@ -43,6 +43,16 @@ it('starts the second batch near the end of the watch of the canary, and later o
   );
   expect(outline(steps(2, {}, 600_000))).toContain('verify s3 597500');
   expect(outline(steps(2, {}, 1_000))).toContain('verify s3 500');
+});
+
+it('drains a bad release as soon as the one of a rollback is ready', () => {
+  expect(outline(steps(1, {}, 5_000, {}, { whole: 'rollback' }))).toEqual([
+    'start s2',
+    'verify s2 0',
+    'drain s1 and keep',
+    'verify 5000',
+    'remove s1',
+  ]);
 });
 
 it.each([

@@ -17,8 +17,10 @@ export const ROLLED_BACK =
  *
  * A service's first batch is watched alongside the old nodes. Later ones only have to become ready and pass their
  * probes, because all new nodes stay under watch until the end, where they serve alone for the watch time.
+ *
+ * @param alongsideMs how long the first batch is watched alongside the old nodes
  */
-export function replacement(batches: readonly Batch[], watchMs: number): Step[] {
+export function replacement(batches: readonly Batch[], watchMs: number, alongsideMs = watchMs): Step[] {
   if (batches.length === 0) return [];
   const stopping = inOrder('stop-first', batches).flatMap(({ old }) => old);
   const holds = [...new Set(stopping.flatMap(({ service }) => service ?? []))];
@@ -35,7 +37,7 @@ export function replacement(batches: readonly Batch[], watchMs: number): Step[] 
   );
   return [
     {
-      operations: [...notices, ...forward(batches, watchMs)],
+      operations: [...notices, ...forward(batches, watchMs, alongsideMs)],
       rollback: {
         operations: backward(batches),
         outcome: ROLLED_BACK,
@@ -47,7 +49,7 @@ export function replacement(batches: readonly Batch[], watchMs: number): Step[] 
   ];
 }
 
-function forward(batches: readonly Batch[], watchMs: number): Operation[] {
+function forward(batches: readonly Batch[], watchMs: number, alongsideMs: number): Operation[] {
   const [first, second] = batches;
   const canary = first?.isCanary && second?.order === 'start-first' ? first : undefined;
   const last = inOrder('start-first', batches).at(-1);
@@ -56,7 +58,7 @@ function forward(batches: readonly Batch[], watchMs: number): Operation[] {
     const { create, start } = batch;
     const nodes = namesOf(batch);
     const services = [...create.map(({ spec }) => spec), ...start].map(({ service }) => service);
-    const forMs = services.every((each) => watched.has(each)) ? 0 : watchMs;
+    const forMs = services.every((each) => watched.has(each)) ? 0 : alongsideMs;
     for (const each of services) watched.add(each);
     if (batch.order === 'stop-first')
       return [...createAhead(batch), ...stopFirst(batch), { do: 'verify', nodes, forMs: watchMs }];
@@ -71,7 +73,13 @@ function forward(batches: readonly Batch[], watchMs: number): Operation[] {
     const stop = canary && batches[index + 1]?.order === 'start-first' ? 'stop in background' : 'stop';
     return [
       starting,
-      { do: 'verify', nodes, forMs, completing: joined.flatMap(namesOf), retiring: old.filter(isLive) },
+      {
+        do: 'verify',
+        nodes,
+        forMs,
+        completing: alongsideMs < watchMs ? [] : joined.flatMap(namesOf),
+        retiring: old.filter(isLive),
+      },
       // The last old nodes keep running, so that they are back quickly if the new ones cannot serve alone.
       { do: 'drain', containers: old, afterwards: batch === last ? 'keep' : stop },
     ];

@@ -131,6 +131,8 @@ function planStage(
 
   const parts = [...balancers, ...services];
   const shared = services.filter(({ batches }) => desired.whole && canShare(batches));
+  // A rollback drains the bad release as soon as the good one is ready.
+  const alongsideMs = desired.whole === 'rollback' ? 0 : watchMs;
   const steps: Step[] = [
     ...((stage.balancers && scheduler?.balancers(naming)) || []),
     ...(plain.length > 0
@@ -141,9 +143,9 @@ function planStage(
     ...balancers.flatMap(({ after }) => after),
     ...(scheduler ? [] : naming),
     ...(nodes.length > 0 ? [{ changes: changesOf(nodes), operations: [] }] : []),
-    ...replacement(asOneBatch(shared.flatMap(({ batches }) => batches)), watchMs),
+    ...replacement(asOneBatch(shared.flatMap(({ batches }) => batches)), watchMs, alongsideMs),
     ...services.flatMap((part) => [
-      ...replacement(shared.includes(part) ? [] : part.batches, watchMs),
+      ...replacement(shared.includes(part) ? [] : part.batches, watchMs, alongsideMs),
       ...part.after,
     ]),
     // A service moves between the scheduler and ordinary containers once it serves in its new form.

@@ -17,7 +17,7 @@ import { probedUrls } from '../../verify/responses/probe-plan.ts';
 /** For each service, which may have thousands. */
 const ROUTES_MAX = 20;
 const REDIRECTS_MAX = 5;
-/** Each request is a process in the balancer's container. */
+/** An app may have only a few workers. */
 const AT_ONCE = 3;
 
 export interface Entrance {

@@ -7,6 +7,6 @@ it('slows down only after consecutive slow checks', () => {
   expect(pauses).toEqual([200, 200, 200, 600, 1_000, 200]);
 });
 
-it('does not pause beyond the end of a watch', () => {
-  expect([3_000, 30, -5].map((dueMs) => new CheckPace().pauseMs(20, dueMs))).toEqual([200, 30, 0]);
+it('pauses longer during a watch, but not beyond its end', () => {
+  expect([3_000, 30, -5].map((dueMs) => new CheckPace().pauseMs(20, dueMs))).toEqual([500, 30, 0]);
 });

@@ -1,5 +1,7 @@
 /** A check lists the engine's containers, and inspects each one that is waited for. */
 const PAUSE_MS = 200;
+/** While ready nodes are watched, their exits and failed responses are counted between checks. */
+const WATCH_PAUSE_MS = 500;
 const PAUSE_MS_MAX = 1_000;
 
 /**
@@ -16,6 +18,7 @@ export class CheckPace {
   pauseMs(checkMs: number, dueMs = Number.POSITIVE_INFINITY): number {
     const usualMs = Math.min(checkMs, this.#previousMs);
     this.#previousMs = checkMs;
-    return Math.min(Math.max(PAUSE_MS, usualMs), PAUSE_MS_MAX, Math.max(0, dueMs));
+    const leastMs = Number.isFinite(dueMs) ? WATCH_PAUSE_MS : PAUSE_MS;
+    return Math.min(Math.max(leastMs, usualMs), PAUSE_MS_MAX, Math.max(0, dueMs));
   }
 }

@@ -75,7 +75,8 @@ export async function untilReady(
   const pace = new CheckPace();
   const served = new Set(others);
   let endsAt: number | undefined;
-  const everyMs = (checkMs: number) => pace.pauseMs(checkMs, endsAt && endsAt - clock.now());
+  const everyMs = (checkMs: number) =>
+    pace.pauseMs(checkMs, endsAt && !verification?.responses?.isUndecided ? endsAt - clock.now() : undefined);
   await poll(context, { everyMs }, async () => {
     const cluster = await context.read();
     const { containers } = cluster;

@@ -3,13 +3,16 @@
 import * as v from 'valibot';
 import { requestProgram, type SentRequest } from '../../engine/balancer-programs.ts';
 import type { Engine } from '../../engine/engine.ts';
-import { execProgram, nodeArguments } from '../../engine/exec-program.ts';
+import { nodeArguments } from '../../engine/exec-program.ts';
+import { pollProgram } from '../../engine/poll-program.ts';
 import { type Environment, type FoundContainer, isLive } from '../../model/container.ts';
 import { readStatus } from '../../state/node-status.ts';
 import { probeRequest } from './probe-plan.ts';
 
 const TIMEOUT_MS = 5_000;
 const BODY_MS = 500;
+/** One process sends all requests of a usual deploy. */
+const IDLE_MS = 20_000;
 const REDIRECTS_MAX = 4;
 
 const reply = v.pipe(
@@ -76,13 +79,16 @@ export async function sendRequest(
   target: ProbeTarget,
   url: URL,
 ): Promise<{ error: string } | { status: number; next: URL | undefined } | undefined> {
-  const result = await execProgram(
-    engine,
-    balancer.id,
-    'node',
-    nodeArguments(requestProgram, JSON.stringify(requestFor(url, target))),
-  );
-  const parsed = v.safeParse(reply, result?.stdout);
+  const input = JSON.stringify(requestFor(url, target));
+  const text = await pollProgram(engine, balancer.id, {
+    program: 'node',
+    args: nodeArguments(requestProgram, input),
+    loop: ['/opt/rollcall/bin/node', ...nodeArguments(requestProgram)],
+    input,
+    waitsMs: TIMEOUT_MS + BODY_MS,
+    idleMs: IDLE_MS,
+  });
+  const parsed = v.safeParse(reply, text);
   if (!parsed.success) return undefined;
   if ('error' in parsed.output) return parsed.output;
   const { status, location = '' } = parsed.output;
