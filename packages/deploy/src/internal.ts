@@ -1,5 +1,6 @@
 /** For Rollcall's own packages. These names may change in any version. */
 
+export { SCHEDULE_DIRECTORY } from '@rollcall/backend';
 export type { ContainerFiles, FileChanges, FileCopy } from './engine/container-files.ts';
 export { findRuntimeSource, RUNTIME_SOURCE } from './engine/runtime-source.ts';
 export { otherChange } from './execute/change.ts';
@@ -7,8 +8,15 @@ export { ensureHelper, portHolder, removeHelpers } from './execute/helpers.ts';
 export { readRestoreTests, recordRestores } from './features/backups/records.ts';
 export { isRecoveryUnfinished } from './features/recovery/recovery.ts';
 export { withoutRuntime } from './model/container.ts';
-export { APP_DIRECTORY, RUN_DIRECTORY, RUNTIME_MOUNTS, RUNTIME_VOLUME_PREFIX } from './model/mounts.ts';
+export {
+  APP_DIRECTORY,
+  LOG_DIRECTORY,
+  RUN_DIRECTORY,
+  RUNTIME_MOUNTS,
+  RUNTIME_VOLUME_PREFIX,
+} from './model/mounts.ts';
 export { publicHttpPort } from './model/service-names.ts';
 export { readWithMarkers } from './state/markers.ts';
 export type { RestoreTest } from './state/overview/overview.ts';
+export { readRestarts, withRestarts } from './state/overview/restarts.ts';
 export { readyTimeoutFor } from './verify/readiness/timeouts.ts';

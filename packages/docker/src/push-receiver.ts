@@ -76,7 +76,10 @@ export class PushReceiver {
       }
       case 'PATCH blobs/uploads':
         if (!upload) return [404];
+        // A concurrent write would make the file differ from its digest.
+        this.#uploads.delete(name);
         await append(request, upload);
+        this.#uploads.set(name, upload);
         return [202, { location: pathname, 'docker-upload-uuid': name, range: `0-${upload.size - 1}` }];
       case 'PUT blobs/uploads':
         this.#uploads.delete(name);

@@ -44,6 +44,9 @@ import type { CommandHost } from './command.ts';
 import { connectToDriver, resumeRestore } from './open-cluster.ts';
 import { expirePreviews } from './remove-previews.ts';
 
+/** A long build must not delay someone else's rollback. After a shorter one, the cluster need not be read again. */
+const LOCKED_BUILD_MS = 5_000;
+
 export interface FileDeployOptions extends ChangeOptions {
   readonly cluster: string | undefined;
   readonly rebuild?: boolean;
@@ -93,11 +96,10 @@ export async function deployFile(
   const data = preview
     ? { missing: missingPreviewData(placed.data, before.cluster), risks: [] }
     : await findData(placed, project.directory, before.cluster, restored);
-  let hasBuilt = false;
-  // A long build must not delay someone else's rollback.
+  let timer: NodeJS.Timeout | undefined;
+  let unlocking: Promise<void> | undefined;
   const beforeBuild = async () => {
-    hasBuilt = true;
-    await host.unlock();
+    timer ??= setTimeout(() => (unlocking = host.unlock()), LOCKED_BUILD_MS);
   };
   const existing = serviceContainers(before.cluster);
   const containers = new Map(app.services.map((each) => [each.service, containersOf(each, existing)]));
@@ -114,11 +116,14 @@ export async function deployFile(
     },
     // Even a dry run builds, and therefore needs the base images.
     { ...host, deferredImages: undefined, beforeBuild },
-  );
+  ).finally(() => {
+    clearTimeout(timer);
+    return unlocking;
+  });
 
-  const state = hasBuilt ? await lockAndRead() : before;
+  const state = unlocking ? await lockAndRead() : before;
   const { cluster: found, history } = state;
-  const decision = hasBuilt ? await decide(state) : early;
+  const decision = unlocking ? await decide(state) : early;
   for (const warning of decision.warnings) progress.warn(`${warning}.`);
   const bound = await withUsableBind(placed.app, found, options['dry-run'], host);
   const loaded = {

@@ -5,7 +5,7 @@ import {
   joinText,
   withAlerts,
 } from '@rollcall/deploy';
-import { readRestoreTests } from '@rollcall/deploy/internal';
+import { readRestarts, readRestoreTests, withRestarts } from '@rollcall/deploy/internal';
 import { upgradeWarnings } from '@rollcall/drivers';
 import { clusterOptions, json } from '../options/common-options.ts';
 import { overviewText } from '../output/overview-text.ts';
@@ -17,7 +17,7 @@ export const ps = defineCommand({
   usage: 'ps',
   summary: 'Show the balancers, nodes, routes and certificates',
   details: [
-    'The CONTAINER column shows the container\'s state and exit code. "unmanaged" marks a node that was ' +
+    'The CONTAINER column shows the container\'s state, exit code and restarts. "unmanaged" marks a node that was ' +
       'started with `docker run`, and "Compose" one that Docker Compose started.',
     'Each AT column shows how one balancer sees the node: "up" receives requests, "down" fails its health ' +
       'check, "out of rotation" is draining or drained, "unreachable" does not respond to gossip, and "-" is ' +
@@ -35,15 +35,16 @@ export const ps = defineCommand({
     const { stdout, stderr, progress } = host;
     const orchestrator = await openCluster(values, host);
     const found = await orchestrator.read();
-    const [observed, monitor, restoreTests, ...warnings] = await Promise.all([
+    const [observed, monitor, restoreTests, restarts, ...warnings] = await Promise.all([
       orchestrator.status(found),
       askMonitor({}, found, host.clock),
       readRestoreTests(found),
+      readRestarts(found),
       clientAddressWarnings(found),
       upgradeWarnings(found, host),
     ]);
     const overview = {
-      ...withAlerts(observed, monitor, found),
+      ...withAlerts(withRestarts(observed, restarts), monitor, found),
       ...(restoreTests.length > 0 && { restoreTests }),
     };
     const { machines, ...report } = overview;

@@ -9,8 +9,8 @@ export const wrap = defineCommand({
   summary: 'Add the Rollcall runtime to an existing image',
   details: [
     "The app runs with the original image's ENTRYPOINT, CMD, USER, WORKDIR and STOPSIGNAL. It is ready when " +
-      'its port accepts connections and its HEALTHCHECK passes. `rollcall up` and `rollcall deploy` wrap images' +
-      ' automatically. An unrelated image that has the default name is never overwritten.',
+      'its port accepts connections and its HEALTHCHECK passes. `rollcall up` and `rollcall deploy` need no' +
+      ' wrapped image. An unrelated image that has the default name is never overwritten.',
   ],
   options: {
     image: required(image({ description: 'Image to wrap' })),

@@ -1,5 +1,6 @@
 import {
   abbreviate,
+  counted,
   DEFAULT_SERVICE,
   displayName,
   INLINE_ITEMS_MAX,
@@ -200,11 +201,12 @@ function containerCells(
 ): string[] {
   const { node, container, phase } = line;
   if (!container) return [node, 'not on this engine', NOTHING, NOTHING];
-  const { state, exitCode, image, createdAt, app, isByHand, compose, isMemory } = container;
+  const { state, exitCode, restarts, image, createdAt, app, isByHand, compose, isMemory } = container;
   const title = lineTitle(line);
   const details = [
     `${state}${exitCode === null ? '' : ` (${exitCode})`}`,
     ...(phase === null || phase === 'running' ? [] : [phase]),
+    ...(restarts ? [counted(restarts, 'restart')] : []),
     ...(compose ? ['Compose'] : isByHand ? ['unmanaged'] : []),
   ];
   const color: Color = state === 'running' ? 'green' : exitCode === 0 || isMemory ? 'gray' : 'red';

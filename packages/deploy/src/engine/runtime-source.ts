@@ -1,3 +1,4 @@
+import { clusterContainers } from '../model/labels.ts';
 import type { Engine } from './engine.ts';
 
 /** Every server has the balancer's image, and a prune keeps it, because it is in use. */
@@ -10,7 +11,11 @@ const LABEL = 'rollcall.runtime-volume';
  * @param preferred the `runtime` of its spec
  * @returns its ID; undefined if the engine cannot mount one, or has only images of earlier versions
  */
-export async function findRuntimeSource(engine: Engine, preferred?: string): Promise<string | undefined> {
+export async function findRuntimeSource(
+  engine: Engine,
+  cluster: string | undefined,
+  preferred?: string,
+): Promise<string | undefined> {
   if (!(await engine.canMountRuntime?.())) return undefined;
   const firstOf = async (names: Iterable<string>) => {
     for (const name of names) {
@@ -22,6 +27,10 @@ export async function findRuntimeSource(engine: Engine, preferred?: string): Pro
   const named = await firstOf([...(preferred ? [preferred] : []), RUNTIME_SOURCE]);
   if (named) return named;
   // A prune may have removed the name, or another app may have installed an earlier version.
-  const users = (await engine.containers()).filter(({ labels }) => labels[LABEL]);
-  return await firstOf(new Set(users.map(({ imageId }) => imageId)));
+  const own = clusterContainers(cluster ?? '', await engine.containers());
+  return await firstOf(
+    new Set(
+      own.flatMap(({ role, imageId, spec }) => (role === 'balancer' ? imageId : (spec?.runtime ?? []))),
+    ),
+  );
 }

@@ -32,9 +32,10 @@ export const RUNTIME_VOLUME_PREFIX = 'rollcall.runtime.';
 /** There, /opt/rollcall/app is a link to this directory, which no mount of the user's covers. */
 export const APP_DIRECTORY = '/.rollcall-app';
 export const RUN_DIRECTORY = '/run/rollcall';
+export const LOG_DIRECTORY = '/var/log/rollcall';
 
 /** Anonymous volumes at these paths hold Rollcall's own files when the root file system is read-only. */
-const RUNTIME_PATHS = [KEY_DIRECTORY, SECRETS_DIRECTORY, APP_DIRECTORY, RUN_DIRECTORY];
+const RUNTIME_PATHS = [KEY_DIRECTORY, SECRETS_DIRECTORY, APP_DIRECTORY, RUN_DIRECTORY, LOG_DIRECTORY];
 
 /** Docker and Podman name an anonymous volume with 64 random hex digits. */
 export function isAnonymous({ type, source }: Mount): boolean {

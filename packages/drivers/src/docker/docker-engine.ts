@@ -55,13 +55,12 @@ import { engineError, isNotRunning } from './engine-error.ts';
 import { gatewayPartOptions } from './gateway-options.ts';
 import { readHostIpv6 } from './host-ipv6.ts';
 import { asContainer, asHealth, asLife, disposableVolumes } from './inspection.ts';
-import { jobMounts, mountedOptions } from './mounted-runtime.ts';
+import { mountedOptions } from './mounted-runtime.ts';
 import { statPath } from './path-stat.ts';
 import { withVolumes } from './remount.ts';
 import { updateRestartPolicy } from './restart-policy.ts';
 import { RuntimeInstaller } from './runtime-installer.ts';
 import { subpathMounts } from './subpaths.ts';
-import { withUnstartedContainer } from './unstarted-container.ts';
 
 /** A Docker engine, or one with a compatible API. */
 export class DockerEngine extends DockerImageStore implements Engine {
@@ -230,22 +229,15 @@ export class DockerEngine extends DockerImageStore implements Engine {
     const container = { ...given, spec: withoutRuntime(given.spec) };
     const [Mounts, source] = await Promise.all([
       subpathMounts(this.docker, this.host, given.spec),
-      this.#runtimeFor(given),
+      this.#runtimeFor(cluster, given),
     ]);
     const id = await this.#create(cluster, container, async (defaults) => {
       if (!source) {
         const options = containerOptions(cluster, container, defaults);
         return { ...options, HostConfig: { ...options.HostConfig, Mounts } };
       }
-      // A new volume takes its mode from the image that mounts it first.
-      for (const bind of jobMounts(cluster, container, defaults.image)) {
-        const first = { Image: source, HostConfig: { Binds: [bind] } };
-        await this.ask(
-          "create a job's volume",
-          withUnstartedContainer(this.docker, first, async () => {}),
-        );
-      }
       const { HostConfig, ...options } = mountedOptions(cluster, container, defaults, source);
+      await this.ask("create a node's volumes", this.#installer.initialize(HostConfig.Binds, source));
       return { ...options, HostConfig: { ...HostConfig, Mounts: [...HostConfig.Mounts, ...Mounts] } };
     });
     try {
@@ -262,10 +254,10 @@ export class DockerEngine extends DockerImageStore implements Engine {
   }
 
   /** The image whose runtime the container mounts; undefined if it needs none. */
-  async #runtimeFor({ role, spec, imageId }: DesiredContainer): Promise<string | undefined> {
+  async #runtimeFor(cluster: string, { role, spec, imageId }: DesiredContainer): Promise<string | undefined> {
     if (role !== 'backend' || spec.app || !(await this.canMountRuntime()) || (await this.hasRuntime(imageId)))
       return undefined;
-    const source = await findRuntimeSource(this, spec.runtime);
+    const source = await findRuntimeSource(this, cluster, spec.runtime);
     if (source) return source;
     throw new CliError('IMAGE_ABSENT', `the engine at ${this.host} has no runtime for ${spec.image}`, {
       advice: msg`Install it with ${suggest('upgrade')}.`,

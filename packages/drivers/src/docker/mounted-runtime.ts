@@ -5,12 +5,19 @@ import {
   type DesiredContainer,
   type ImageConfig,
   isBelow,
-  KEY_DIRECTORY,
   scheduleMounts,
   shortId,
   variablesOf,
+  volumeTarget,
 } from '@rollcall/deploy';
-import { APP_DIRECTORY, RUN_DIRECTORY, RUNTIME_MOUNTS, RUNTIME_VOLUME_PREFIX } from '@rollcall/deploy/internal';
+import {
+  APP_DIRECTORY,
+  LOG_DIRECTORY,
+  RUN_DIRECTORY,
+  RUNTIME_MOUNTS,
+  RUNTIME_VOLUME_PREFIX,
+  SCHEDULE_DIRECTORY,
+} from '@rollcall/deploy/internal';
 import type { ArchiveFiles } from '@rollcall/docker';
 import type Dockerode from 'dockerode';
 import { appFiles, impliedPort, nodeSettings, PORT } from '../images/node-config.ts';
@@ -21,6 +28,9 @@ import { containerOptions } from './container-options.ts';
 /** The image's settings that the container overrides, as JSON. The engine may delete an image that is in use. */
 const ORIGINAL_LABEL = 'rollcall.original';
 const STOP_SIGNAL = 'X_ROLLCALL_STOP_SIGNAL';
+const EVENT_LOG = '/var/log/serf.log';
+/** Every user must be able to write to these. */
+const SHARED_PATHS = [RUN_DIRECTORY, LOG_DIRECTORY];
 const SHARED_DIRECTORY = { type: 'directory', mode: 0o1777 } as const;
 
 export const runtimeVolume = (source: string) => `${RUNTIME_VOLUME_PREFIX}${shortId(source)}`;
@@ -51,8 +61,10 @@ export function mountedOptions(
     Array.isArray(value) ? value.length > 0 : value,
   );
   const { Binds, Tmpfs } = options.HostConfig;
-  const needsRunDirectory =
-    given.spec.readOnly && !(RUN_DIRECTORY in Tmpfs) && !given.spec.volumes?.[RUN_DIRECTORY];
+  const { readOnly, volumes = {} } = given.spec;
+  const inMemory = SHARED_PATHS.filter(
+    (path) => readOnly && !volumes[path] && (path === RUN_DIRECTORY || path in Tmpfs),
+  );
   return {
     ...settings,
     ...options,
@@ -66,6 +78,7 @@ export function mountedOptions(
     HostConfig: {
       ...options.HostConfig,
       Binds: [...new Set([...Binds, ...jobMounts(cluster, given, image)])],
+      Tmpfs: Object.fromEntries(Object.entries(Tmpfs).filter(([path]) => !inMemory.includes(path))),
       Mounts: [
         ...RUNTIME_MOUNTS.map((Target) => ({
           Type: 'volume',
@@ -74,24 +87,33 @@ export function mountedOptions(
           ReadOnly: true,
           VolumeOptions: { NoCopy: true },
         })),
-        ...(needsRunDirectory ? [RUN_VOLUME] : []),
+        ...inMemory.map((path) => memoryVolume(path, Tmpfs[path])),
       ],
     },
   };
 }
 
 /** A plain tmpfs would take the mode of its mount point at a restart: https://github.com/opencontainers/runc/pull/3912 */
-const RUN_VOLUME = {
-  Type: 'volume',
-  Target: RUN_DIRECTORY,
-  VolumeOptions: {
-    NoCopy: true,
-    DriverConfig: { Name: 'local', Options: { type: 'tmpfs', device: 'tmpfs', o: 'mode=1777,nosuid,nodev' } },
-  },
-};
+function memoryVolume(Target: string, options = '') {
+  const Options = {
+    type: 'tmpfs',
+    device: 'tmpfs',
+    o: ['mode=1777,nosuid,nodev', options || []].flat().join(),
+  };
+  return {
+    Type: 'volume',
+    Target,
+    VolumeOptions: { NoCopy: true, DriverConfig: { Name: 'local', Options } },
+  };
+}
+
+/** The volumes at the runtime's own directories. A new one takes its mode from the image that mounts it first. */
+export function runtimeBinds(binds: readonly string[]): string[] {
+  return binds.filter((bind) => [...SHARED_PATHS, SCHEDULE_DIRECTORY].includes(volumeTarget(bind)));
+}
 
 /** The runtime is read-only, so a job needs its volume even if only its image sets the schedule. */
-export function jobMounts(cluster: string, container: DesiredContainer, image: ImageConfig): string[] {
+function jobMounts(cluster: string, container: DesiredContainer, image: ImageConfig): string[] {
   const env = { ...variablesOf(image), ...container.spec.env };
   return scheduleMounts(cluster, { ...container, spec: { ...container.spec, env } });
 }
@@ -121,16 +143,15 @@ export function startFiles(
         .map(([path, file]) => [posix.relative(directory, path), file] as const)
         .filter(([path]) => !path.startsWith('..')),
     );
-  const app = Object.entries(appFiles(original)).map(([name, text]) => [
-    `${APP_DIRECTORY}/${name}`,
-    text,
-  ]);
+  const app = Object.entries(appFiles(original)).map(([name, text]) => [`${APP_DIRECTORY}/${name}`, text]);
   return {
     directory,
     required: writable({ [RUN_DIRECTORY]: SHARED_DIRECTORY, ...Object.fromEntries(app) }),
     optional: writable({
-      '/var/log/rollcall': SHARED_DIRECTORY,
-      '/var/log/serf.log': { type: 'symlink', linkname: `${RUN_DIRECTORY}/serf.log` },
+      [LOG_DIRECTORY]: SHARED_DIRECTORY,
+      ...(!Mounts.some(({ Destination }) => isBelow(EVENT_LOG, Destination)) && {
+        [EVENT_LOG]: { type: 'symlink', linkname: `${RUN_DIRECTORY}/serf.log` },
+      }),
     }),
   };
 }

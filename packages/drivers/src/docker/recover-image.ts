@@ -39,7 +39,8 @@ export async function recoverImage(
     const configured = await docker.createContainer({
       Image: files,
       Entrypoint,
-      Cmd,
+      // The engine requires a command. The nodes of an image without one have their own.
+      Cmd: Entrypoint?.length || Cmd?.length ? Cmd : ['/absent'],
       User,
       WorkingDir,
       Healthcheck,

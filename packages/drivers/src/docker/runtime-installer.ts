@@ -1,8 +1,9 @@
 import { type ArchiveFiles, archiveOf, type Docker, statusOf } from '@rollcall/docker';
 import { INIT } from '../images/node-config.ts';
 import { runToCompletion } from './host-script.ts';
-import { originalConfig, runtimeVolume, startFiles } from './mounted-runtime.ts';
+import { originalConfig, runtimeBinds, runtimeVolume, startFiles } from './mounted-runtime.ts';
 import { statPath } from './path-stat.ts';
+import { withUnstartedContainer } from './unstarted-container.ts';
 
 /** Completes a created container that mounts the runtime. The container keeps a prune from removing the volume. */
 export class RuntimeInstaller {
@@ -12,6 +13,13 @@ export class RuntimeInstaller {
 
   constructor(docker: Docker) {
     this.#docker = docker;
+  }
+
+  /** Call it before the container is created. */
+  async initialize(binds: readonly string[], source: string): Promise<void> {
+    const Binds = runtimeBinds(binds);
+    if (Binds.length > 0)
+      await withUnstartedContainer(this.#docker, { Image: source, HostConfig: { Binds } }, async () => {});
   }
 
   /** @throws Error with the engine's message */

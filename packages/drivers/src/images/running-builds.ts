@@ -66,9 +66,10 @@ export async function otherBuilds(
     const labeled = await Promise.all(
       [id, `rollcall/${name}:latest`].map((each) => engine.finishedImage(each)),
     );
-    const dated = labeled
-      .map((image) => buildOf(name, image))
-      .find((each) => each?.sources === build.sources);
+    const source = nodes[0]?.spec?.runtime;
+    const dated = source
+      ? buildOf('haproxy', await engine.finishedImage(source))
+      : labeled.map((image) => buildOf(name, image)).find((each) => each?.sources === build.sources);
     return [{ nodes, build, isNewer: isNewer({ ...build, committedAt: dated?.committedAt }, wanted) }];
   });
   return (await Promise.all(reading)).flat();

@@ -106,6 +106,8 @@ export interface ContainerLine {
   readonly host?: string;
   /** Null while it runs. */
   readonly exitCode: number | null;
+  /** How often the engine has restarted it since it was last started. Only `rollcall ps` sets it, unless it is 0. */
+  readonly restarts?: number;
   readonly image: string;
   readonly imageId: string;
   /** ISO 8601. */

@@ -103,7 +103,8 @@ async function untaggedImage(
   const used = new Set([...own, ...pins].map(({ imageId }) => imageId));
   for (const id of used) {
     if (!(await isOriginal(id, image, cluster))) continue;
-    if (role === 'plain' || (await engine.hasRuntime(id)) || (await findRuntimeSource(engine))) return id;
+    if (role === 'plain' || (await engine.hasRuntime(id)) || (await findRuntimeSource(engine, cluster.name)))
+      return id;
   }
   if (role === 'plain') return undefined;
   const images = await engine.images();

@@ -6,9 +6,10 @@ import { dirname, join } from 'node:path';
 import type { SavedImage } from '@rollcall/docker';
 import * as v from 'valibot';
 
-const sizesFile = v.fallback(
-  v.pipe(v.string(), v.parseJson(), v.record(v.string(), v.pipe(v.number(), v.safeInteger()))),
-  {},
+const sizesFile = v.pipe(
+  v.string(),
+  v.parseJson(),
+  v.record(v.string(), v.pipe(v.number(), v.safeInteger())),
 );
 
 function pathOf(image: string): string {

@@ -112,10 +112,13 @@ export async function nodeImage(
 export function mountedRuntime(engine: Engine, host: ImageHost): Promise<string | undefined> {
   return inTurn(engine, async () => {
     if (!(await engine.canMountRuntime?.())) return undefined;
-    const unnamed = (await engine.imageId(RUNTIME_SOURCE)) ? undefined : await findRuntimeSource(engine);
+    if (host.deferredImages?.has(RUNTIME_SOURCE)) return DEFERRED_IMAGE;
+    const unnamed = (await engine.imageId(RUNTIME_SOURCE))
+      ? undefined
+      : await findRuntimeSource(engine, host.app);
     if (unnamed) return unnamed;
     const id = await requireImage(engine, RUNTIME_SOURCE, host);
-    return id === DEFERRED_IMAGE ? id : await findRuntimeSource(engine);
+    return id === DEFERRED_IMAGE ? id : await findRuntimeSource(engine, host.app);
   });
 }
 
