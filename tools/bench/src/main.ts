@@ -26,7 +26,8 @@ const given = await yargs(hideBin(process.argv))
     program: {
       type: 'string',
       coerce: (path: string) => resolve(path),
-      describe: 'Measure another rollcall.js in `link` and write the results to .rollcall/bench',
+      describe:
+        'Measure another rollcall.js in `deploys` and `link`, and write the results to .rollcall/bench',
     },
   })
   .strictOptions()

@@ -3,6 +3,7 @@ import { change } from './change/change.ts';
 import { cli } from './cli/cli.ts';
 import { clients } from './clients/clients.ts';
 import { convergence } from './convergence/convergence.ts';
+import { deploys } from './deploys/deploys.ts';
 import { gossip } from './gossip/gossip.ts';
 import { link } from './link/link.ts';
 import { overhead } from './overhead/overhead.ts';
@@ -12,6 +13,7 @@ import type { Part } from './result.ts';
 
 /** All parts, in the order in which the page shows them. */
 export const parts: readonly Part[] = [
+  deploys,
   peers,
   losses,
   clients,

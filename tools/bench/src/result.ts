@@ -28,7 +28,7 @@ export interface Result extends Findings {
 export interface PartOptions {
   /** Run a small smoke test, whose figures are not meaningful. */
   readonly quick: boolean;
-  /** The `rollcall` command that `link` measures. Default: this workspace's. */
+  /** The `rollcall` command that `deploys` and `link` measure. Default: this workspace's. */
   readonly program?: string | undefined;
   /** Reports progress. */
   readonly log: (line: string) => void;

@@ -3,9 +3,8 @@ import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Docker } from '@rollcall/docker';
 import type { Stage } from '@rollcall/testkit';
-import { dockerTool, NestedEngine } from '@rollcall/testkit';
+import { dockerTool, NestedEngine, newestEngineOptions } from '@rollcall/testkit';
 import type { HubMirror } from './hub-mirror.ts';
-import { newestEngineOptions } from './newest-engine.ts';
 import { workspace } from './packed.ts';
 
 /** The default port of a balancer. */

@@ -79,9 +79,10 @@ async function selectContainerBuilder(): Promise<void> {
 /** Leaves a container as version 0.1.0 does, which kept no image: a build takes the last tag, and deletes the image. */
 async function loseImageOf(container: string): Promise<void> {
   const id = await host.docker('inspect', '--format', '{{.Image}}', container);
-  const kept = await host.docker('image', 'inspect', '--format', '{{index .RepoTags 0}}', id);
-  await host.build(kept, 'FROM scratch\nCOPY Dockerfile /\n');
-  await host.docker('rmi', kept);
+  for (const tag of (await host.client.getImage(id).inspect()).RepoTags) {
+    await host.build(tag, 'FROM scratch\nCOPY Dockerfile /\n');
+    await host.docker('rmi', tag);
+  }
   await expect(idOf(id)).rejects.toThrow('No such image');
 }
 
@@ -130,7 +131,7 @@ describe("Docker Hub's images with Rollcall's names", () => {
 });
 
 describe('a cluster', () => {
-  it('starts from an image that is wrapped for it', async () => {
+  it('starts from an image without the runtime', async () => {
     expect(await host.docker('info', '--format', '{{.DriverStatus}}')).toContain('io.containerd.snapshotter');
     await host.build('shop', app('one'));
     await host.build('edge', balancer('ENV VERSION=1'));
@@ -180,22 +181,16 @@ describe('a cluster', () => {
     await host.rollcall('scale', '1', ...PATIENCE);
   });
 
-  it('keeps the wrapped images of the last versions, and no build cache for them', async () => {
-    await host.docker('tag', 'shop', 'shop:v3-node');
-    const own = await idOf('shop:v3-node');
-    // The broken version, which the next three displace.
-    expect(await imageNames()).toContain('shop:node');
-    for (const version of ['v3', 'v4', 'v5']) {
-      await host.build(`shop:${version}`, app(version));
-      await host.rollcall('deploy', `shop:${version}`, ...PATIENCE, '--watch', '0');
-    }
-    expect(await responses()).toEqual(['v5']);
-    expect((await imageNames()).filter((name) => /^(shop|rollcall-node|<none>):/.test(name))).toEqual([
-      // The name shop:v3-node was taken.
-      expect.stringMatching(/^rollcall-node:/),
-      ...['latest', 'v3', 'v3-node', 'v4', 'v4-node', 'v5', 'v5-node'].map((tag) => `shop:${tag}`),
-    ]);
-    expect(await idOf('shop:v3-node')).toBe(own);
+  it('builds no image for a release, and keeps no build cache for one that is wrapped on request', async () => {
+    await host.build('shop:v3', app('v3'));
+    const before = await host.usedBytes();
+    await host.rollcall('deploy', 'shop:v3', ...PATIENCE, '--watch', '0');
+    expect(await responses()).toEqual(['v3']);
+    expect((await host.usedBytes()) - before).toBeLessThan(20 * MEGABYTE);
+    await host.rollcall('wrap', 'shop:v3');
+    expect((await imageNames()).filter((name) => /^(shop|rollcall-node|<none>):/.test(name))).toEqual(
+      ['latest', 'v3', 'v3-node'].map((tag) => `shop:${tag}`),
+    );
     const { BuildCache } = await callApi<{ BuildCache: { Description: string }[] }>(
       host.client,
       'GET',

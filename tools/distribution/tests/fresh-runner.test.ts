@@ -10,12 +10,12 @@ import {
   dockerTool,
   hostImage,
   NestedEngine,
+  newestEngineOptions,
   request,
   SERVER_IMAGES,
   Stage,
 } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { newestEngineOptions } from './newest-engine.ts';
 import { workspace } from './packed.ts';
 
 const ROLLCALL = join(workspace, 'packages', 'cli', 'bin', 'rollcall.js');

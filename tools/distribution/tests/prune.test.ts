@@ -3,9 +3,17 @@ import { execFile } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { AMPLE_TIME, dockerTool, hostImage, NestedEngine, request, Stage, until } from '@rollcall/testkit';
+import {
+  AMPLE_TIME,
+  dockerTool,
+  hostImage,
+  NestedEngine,
+  newestEngineOptions,
+  request,
+  Stage,
+  until,
+} from '@rollcall/testkit';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { newestEngineOptions } from './newest-engine.ts';
 import { workspace } from './packed.ts';
 
 const ROLLCALL = join(workspace, 'packages', 'cli', 'bin', 'rollcall.js');
@@ -15,7 +23,7 @@ type App = keyof typeof PORTS;
 
 /** An image without the runtime that responds with its version. */
 const dockerfile = (version: string) => `FROM scratch
-COPY --from=rollcall/runtime /opt/rollcall/bin/busybox /bin/busybox
+COPY --from=rollcall/haproxy /opt/rollcall/bin/busybox /bin/busybox
 RUN ["busybox", "sh", "-c", "busybox mkdir /srv && echo -n ${version} > /srv/index.html"]
 EXPOSE 8000
 CMD ["busybox", "httpd", "-f", "-p", "8000", "-h", "/srv"]
@@ -44,9 +52,9 @@ describe.each(['classic', 'containerd'])('with the %s image store', (store) => {
   }
 
   async function deploy(name: App, version: string, swarm = false): Promise<string> {
-    await build('shop', dockerfile(version));
+    await build('app', dockerfile(version));
     const web = {
-      image: 'shop',
+      image: 'app',
       pull_policy: 'never',
       scale: 1,
       environment: AMPLE_TIME,
@@ -80,11 +88,8 @@ describe.each(['classic', 'containerd'])('with the %s image store', (store) => {
   it('deploys after a prune, and leaves the database running although its image may have lost its name', async () => {
     for (const version of ['one', 'two']) await deploy('shop', version);
     const before = await database();
-    // The CLI would need minutes to build the runtime again.
-    const keeper = await docker('create', 'rollcall/runtime', 'none');
     await docker('image', 'prune', '--all', '--force');
-    await docker('rm', keeper);
-    for (const name of store === 'classic' ? ['shop', 'db'] : ['shop'])
+    for (const name of ['rollcall/runtime', ...(store === 'classic' ? ['app', 'db'] : [])])
       await expect(docker('image', 'inspect', name)).rejects.toThrow('No such image');
     expect(await deploy('shop', 'three')).not.toMatch(/\bdb (was rebuilt|has data)/);
     expect(await database()).toBe(before);

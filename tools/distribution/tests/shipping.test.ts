@@ -1,8 +1,13 @@
 /** The transfer of a build reads only the layers that the server lacks, with either image store at each end. */
 
-import { hostImage, NestedEngine, type NestedEngineOptions, Stage } from '@rollcall/testkit';
+import {
+  hostImage,
+  NestedEngine,
+  type NestedEngineOptions,
+  newestEngineOptions,
+  Stage,
+} from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { newestEngineOptions } from './newest-engine.ts';
 import { workspace } from './packed.ts';
 
 type Name = 'classic' | 'containerd' | 'server';

@@ -1,6 +1,7 @@
 import {
   hostImage,
   NestedEngine,
+  newestEngineOptions,
   SERVER_IMAGES,
   SSHD,
   SshServer,
@@ -9,7 +10,6 @@ import {
   until,
   untilListening,
 } from '@rollcall/testkit';
-import { newestEngineOptions } from './newest-engine.ts';
 
 /** The machines and the sshd share this directory, which has the socket of each engine. */
 const SOCKETS = '/engines';

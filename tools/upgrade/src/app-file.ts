@@ -7,7 +7,7 @@ import type { UpgradedCluster } from './cluster.ts';
 import type { Release } from './release.ts';
 import { REPEATABLE, type RunOptions } from './run.ts';
 
-/** The demo app without the runtime, so that each release is wrapped. */
+/** The demo app without the runtime, which the CLI has to provide. */
 const dockerfile = (base: string, version: number) => `FROM ${base}
 COPY --from=rollcall/webapp /opt/rollcall/demo/ /demo/
 RUN echo '{ "type": "module", "version": "${version}" }' > /demo/package.json

@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
-import type { Stage } from '@rollcall/testkit';
-import { type NestedEngineOptions, newestDockerRoot, requireSuccess } from '@rollcall/testkit';
+import type { Stage } from '../stage.ts';
+import { newestDockerRoot } from './docker-tool.ts';
+import { type NestedEngineOptions, requireSuccess } from './nested-engine.ts';
 
 /** The links are those that the packages' installation scripts would create. */
 const PREPARE = `mkdir -p /links; PATH=$PATH:/links
