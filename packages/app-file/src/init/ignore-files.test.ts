@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { type InitOptions, initAppFile } from './init.ts';
 
+const OPTIONS = { file: [] } as unknown as InitOptions;
+
 it.each([
   ['COPY . .', undefined, 'compose.yaml\n'],
   ['COPY . .', '\uFEFFlog\r\ntmp', '\uFEFFlog\r\ntmp\r\ncompose.yaml\r\n'],
@@ -17,7 +19,7 @@ it.each([
   const file = join(directory, '.dockerignore');
   await writeFile(join(directory, 'Dockerfile'), `FROM node\n${copy}\nEXPOSE 3000\n`);
   if (before) await writeFile(file, before);
-  await initAppFile(directory, {} as InitOptions);
-  expect((await initAppFile(directory, {} as InitOptions)).edits).toEqual([]);
+  await initAppFile(directory, OPTIONS);
+  expect((await initAppFile(directory, OPTIONS)).edits).toEqual([]);
   expect(await readFile(file, 'utf8').catch(() => undefined)).toBe(after);
 });

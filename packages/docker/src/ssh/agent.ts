@@ -96,8 +96,10 @@ export class SshAgent extends Agent {
   #openSpares(): void {
     // The sessions that requests are waiting for take their places first.
     setImmediate(() => {
+      // Each session costs the server a `docker` process, and most requests return theirs in a moment.
+      const busy = Object.values(this.sockets).flat().length;
       for (const master of this.#masters) {
-        while (master.isAvailable && this.#surplus < this.#spares)
+        while (master.isAvailable && this.#surplus + busy < this.#spares)
           void this.#add('spare', master.openSession({ mayLogIn: false }));
       }
     });

@@ -52,6 +52,8 @@ export class DockerImageStore implements ImageStore {
   readonly #substitutes = new Map<string, Promise<string>>();
   /** Keyed by image ID, which is a digest of the configuration. An entry does not prove that the image still exists. */
   readonly #configs = new Map<string, InspectedImage['Config']>();
+  /** Inspections that begin together share a request. The containerd store adds up an image's size for each. */
+  readonly #unsent = new Map<string, Promise<InspectedImage>>();
 
   constructor(docker: Docker, host: string) {
     this.docker = docker;
@@ -71,6 +73,8 @@ export class DockerImageStore implements ImageStore {
   }
 
   async hasRuntime(image: string): Promise<boolean> {
+    const known = this.#configs.get(image);
+    if (known && !hasRuntime(known)) return false;
     const found = await this.#image(image);
     if (found === undefined) return await this.#hadRuntime(image);
     if (!hasRuntime(found.Config)) return false;
@@ -278,9 +282,11 @@ export class DockerImageStore implements ImageStore {
   }
 
   async #image(name: string): Promise<InspectedImage | undefined> {
-    const inspected = callApi<InspectedImage>(this.docker, 'GET', `/images/${name}/json`, {
-      manifests: true,
-    });
+    const inspected =
+      this.#unsent.get(name) ??
+      callApi<InspectedImage>(this.docker, 'GET', `/images/${name}/json`, { manifests: true });
+    this.#unsent.set(name, inspected);
+    process.nextTick(() => this.#unsent.delete(name));
     const found = await this.ask(`inspect the image ${name}`, inspected, [404]);
     if (found) this.#configs.set(found.Id, found.Config);
     return found;

@@ -40,6 +40,8 @@ export class Machine {
       ...own,
       network,
       aliases: [name],
+      // Go's default, because the engine's memory is measured.
+      env: { GOGC: '100' },
       ports: PORTS,
       binds: [...own.binds, socket],
       flags: `${own.flags} --host unix:///socket/docker.sock`,

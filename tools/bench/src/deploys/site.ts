@@ -112,7 +112,7 @@ export class Site {
   #replace(app: string, image: string): string {
     this.#baselinePort = this.#baselinePort === 81 ? 82 : 81;
     const port = this.#baselinePort;
-    return `set -e; old=$(docker ps --quiet --filter label=${app})
+    return `set -e; trap "" PIPE; old=$(docker ps --quiet --filter label=${app})
       docker run --detach --label ${app} --publish ${port}:8000 ${image}
       until { printf "GET /up HTTP/1.0\\r\\n\\r\\n" >&0; read -r; } <> /dev/tcp/127.0.0.1/${port}; do sleep 0.1; done
       test -z "$old" || docker rm $(docker stop $old)`;

@@ -36,7 +36,7 @@ if test -e cgroup.controllers; then
 fi
 if test -d /prepared && test -z "$(ls /var/lib/docker)"; then cp -a /prepared/. /var/lib/docker; fi
 # As in the private engine: less CPU time for garbage collection.
-GOGC=400 exec dockerd --log-level warn --host unix:///var/run/docker.sock --host tcp://0.0.0.0:${ENGINE_PORT} --tls=false`;
+GOGC=\${GOGC:-400} exec dockerd --log-level warn --host unix:///var/run/docker.sock --host tcp://0.0.0.0:${ENGINE_PORT} --tls=false`;
 
 export interface NestedEngineOptions extends Omit<ContainerOptions, 'cmd' | 'privileged' | 'tmpfs'> {
   /** A script that runs before the engine starts. */

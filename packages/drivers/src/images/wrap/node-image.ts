@@ -79,7 +79,7 @@ export async function nodeImage(
   const { image, env, service, hasBackupTools, command, entrypoint } = spec;
   const id = await requireImage(engine, image, host);
   if (id === DEFERRED_IMAGE) return id;
-  if (!hasBackupTools && (await engine.hasRuntime(image))) {
+  if (!hasBackupTools && (await engine.hasRuntime(id))) {
     const current = (await rewrapIfStale(engine, image, host)) ?? id;
     if (await mayHaveForeignRuntime(engine, current)) {
       host.progress.warn(
@@ -113,11 +113,13 @@ export function mountedRuntime(engine: Engine, host: ImageHost): Promise<string 
   return inTurn(engine, async () => {
     if (!(await engine.canMountRuntime?.())) return undefined;
     if (host.deferredImages?.has(RUNTIME_SOURCE)) return DEFERRED_IMAGE;
-    const unnamed = (await engine.imageId(RUNTIME_SOURCE))
-      ? undefined
-      : await findRuntimeSource(engine, host.app);
-    if (unnamed) return unnamed;
+    const [named, found] = await Promise.all([
+      engine.imageId(RUNTIME_SOURCE),
+      findRuntimeSource(engine, host.app),
+    ]);
+    if (found && !named) return found;
     const id = await requireImage(engine, RUNTIME_SOURCE, host);
+    if (id === named) return found;
     return id === DEFERRED_IMAGE ? id : await findRuntimeSource(engine, host.app);
   });
 }
