@@ -80,7 +80,7 @@ describe('an image without the Rollcall runtime', () => {
         buildExample(stage, 'node', { node: await appImage(stage, 'node', { node: await node22() }) }),
       command: 'node server.mjs',
       body: { host: 'node1', node: 'v22.24.0' },
-      app: { user: 1000, directory: '/app', variables: usual },
+      app: { user: 1000, directory: '/app', variables: [...usual, 'X_ROLLCALL_STOP_SIGNAL'] },
     },
   ])('$service is served, scaled, and stopped without a lost request', async (expected) => {
     const { service, build, command } = expected;

@@ -15,6 +15,7 @@ export {
   RUNTIME_MOUNTS,
   RUNTIME_VOLUME_PREFIX,
 } from './model/mounts.ts';
+export { PIN_IMAGE_LABEL } from './model/pins.ts';
 export { publicHttpPort } from './model/service-names.ts';
 export { readWithMarkers } from './state/markers.ts';
 export type { RestoreTest } from './state/overview/overview.ts';

@@ -18,6 +18,9 @@ import { workspace } from './packed.ts';
 
 const ROLLCALL = join(workspace, 'packages', 'cli', 'bin', 'rollcall.js');
 const QUICKLY = ['--ready-limit', '600', '--watch', '0'];
+/** As on a hardened server: https://github.com/kubevirt/kubevirt/issues/8639. The mounted runtime must still start. */
+const NOEXEC_VOLUMES =
+  'mkdir /var/lib/docker/volumes; mount -t tmpfs -o noexec tmpfs /var/lib/docker/volumes';
 const PORTS = { shop: 8080, staging: 8090 };
 type App = keyof typeof PORTS;
 
@@ -80,7 +83,8 @@ describe.each(['classic', 'containerd'])('with the %s image store', (store) => {
     directory = await stage.directory();
     const options =
       store === 'classic' ? { image: await hostImage(stage) } : await newestEngineOptions(stage);
-    host = await NestedEngine.start(stage, { ...options, ports: [PORTS.shop] });
+    const prepare = `${'prepare' in options ? options.prepare : ''}\n${NOEXEC_VOLUMES}`;
+    host = await NestedEngine.start(stage, { ...options, prepare, ports: [PORTS.shop] });
     await provideImages();
   });
   afterAll(() => stage?.close());
@@ -125,6 +129,16 @@ describe.each(['classic', 'containerd'])('with the %s image store', (store) => {
     await rollcall('shop', 'rollback', '3', ...QUICKLY);
     expect(await served()).toBe('three');
     expect(await database()).toBe(before);
+  });
+
+  it("upgrades the nodes' runtime after those prunes, and removes the old one", async () => {
+    const runtimes = () => docker('volume', 'ls', '--quiet', '--filter', 'name=rollcall.runtime');
+    const before = await runtimes();
+    await build('rollcall/haproxy', 'FROM rollcall/haproxy\nCOPY Dockerfile /opt/newer\n');
+    expect(await rollcall('shop', 'upgrade', ...QUICKLY)).toContain('another Rollcall runtime');
+    expect((await runtimes()).split('\n')).toEqual([expect.not.stringContaining(before)]);
+    expect(await served()).toBe('three');
+    expect(await rollcall('shop', 'upgrade', ...QUICKLY)).toContain('no changes');
   });
 
   it('leaves no container, volume or tag after down', async () => {

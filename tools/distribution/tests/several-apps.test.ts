@@ -1,4 +1,4 @@
-/** Set UPGRADE_FROM to a commit, such as e4f282e, to have that release deploy the first app. */
+/** Several apps share a server, whose first app an earlier release has deployed. */
 import { delimiter, dirname } from 'node:path';
 import { connectEngine } from '@rollcall/engine';
 import {

@@ -7,7 +7,7 @@ import { shortId } from './kept-name.ts';
 import { PIN_LABEL } from './labels.ts';
 import { shortImage } from './release-name.ts';
 
-const IMAGE_LABEL = 'rollcall.pin.image';
+export const PIN_IMAGE_LABEL = 'rollcall.pin.image';
 
 export interface Pin {
   /** The `releaseName` of the original image. */
@@ -21,7 +21,7 @@ export function pinName(cluster: string, { image, imageId }: Pin): string {
 }
 
 export function pinLabels(cluster: string, { image }: Pin): Record<string, string> {
-  return { [PIN_LABEL]: cluster, [IMAGE_LABEL]: image };
+  return { [PIN_LABEL]: cluster, [PIN_IMAGE_LABEL]: image };
 }
 
 export function pinsOf(cluster: {
@@ -30,5 +30,5 @@ export function pinsOf(cluster: {
 }): (Pin & { readonly id: string })[] {
   return cluster.all
     .filter(({ labels }) => labels[PIN_LABEL] === cluster.name)
-    .map(({ id, imageId, labels }) => ({ id, imageId, image: labels[IMAGE_LABEL] ?? '' }));
+    .map(({ id, imageId, labels }) => ({ id, imageId, image: labels[PIN_IMAGE_LABEL] ?? '' }));
 }

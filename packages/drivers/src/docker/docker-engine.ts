@@ -27,7 +27,7 @@ import {
   suggest,
   variablesOf,
 } from '@rollcall/deploy';
-import { findRuntimeSource, withoutRuntime } from '@rollcall/deploy/internal';
+import { findRuntimeSource, PIN_IMAGE_LABEL, withoutRuntime } from '@rollcall/deploy/internal';
 import {
   archiveOf,
   type Docker,
@@ -212,9 +212,13 @@ export class DockerEngine extends DockerImageStore implements Engine {
     return id;
   }
 
-  async #pin(name: string, Labels: Record<string, string>, Image: string): Promise<string | undefined> {
+  async #pin(name: string, Labels: Record<string, string>, imageId: string): Promise<string | undefined> {
+    // A prune of the containerd store keeps the names that containers were created from. If only the user's tag
+    // remained, its next build would delete the image.
+    const release = Labels[PIN_IMAGE_LABEL];
+    const Image = release && (await this.imageId(release)) === imageId ? release : imageId;
     // The engine would otherwise create and fill an anonymous volume for each VOLUME of the image.
-    const Tmpfs = Object.fromEntries((await this.imageVolumes(Image)).map((path) => [path, '']));
+    const Tmpfs = Object.fromEntries((await this.imageVolumes(imageId)).map((path) => [path, '']));
     const options = { name, Image, Labels, Entrypoint: ['/absent'], HostConfig: { Tmpfs } };
     const created = this.docker.createContainer(options);
     return (await this.ask(`create the container ${name}`, created, [404, 409]))?.id;
