@@ -1,6 +1,6 @@
 import { mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { until } from '@rollcall/testkit';
+import { hostImage, NestedEngine, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { HTTPD, openSmallApp, type SmallApp } from './small-app.ts';
 
@@ -97,4 +97,21 @@ test('concurrent exports complete a half-filled volume, which then equals rollca
     `mkdir -p /volume/bin; cd /volume; echo cut > bin/node; ${run} & ${run}; wait $!; ${list}`,
   );
   expect(exported).toEqual(await output('rollcall/runtime', `cd /opt/rollcall; ${list}`));
+});
+
+// https://github.com/kubevirt/kubevirt/issues/8639
+test('the image is wrapped on a server whose volumes have noexec', async () => {
+  const host = await NestedEngine.start(app.stage, {
+    image: await hostImage(app.stage),
+    prepare: 'mkdir /var/lib/docker/volumes; mount -t tmpfs -o noexec tmpfs /var/lib/docker/volumes',
+  });
+  await host.load(
+    await app.stage.docker.getImages({
+      names: [app.image, 'rollcall/haproxy:latest', 'rollcall/runtime:latest'],
+    }),
+  );
+  await app.write({ services: { web: { image: app.image, 'x-rollcall': { route: '/' } } } });
+  expect(await app.terminal.run(`DOCKER_HOST=${host.address} rollcall deploy ${QUICK} 2>&1`)).toMatch(
+    /added the Rollcall runtime.*runs release 1/s,
+  );
 });

@@ -18,9 +18,6 @@ import { workspace } from './packed.ts';
 
 const ROLLCALL = join(workspace, 'packages', 'cli', 'bin', 'rollcall.js');
 const QUICKLY = ['--ready-limit', '600', '--watch', '0'];
-/** As on a hardened server: https://github.com/kubevirt/kubevirt/issues/8639. The mounted runtime must still start. */
-const NOEXEC_VOLUMES =
-  'mkdir /var/lib/docker/volumes; mount -t tmpfs -o noexec tmpfs /var/lib/docker/volumes';
 const PORTS = { shop: 8080, staging: 8090 };
 type App = keyof typeof PORTS;
 
@@ -83,8 +80,7 @@ describe.each(['classic', 'containerd'])('with the %s image store', (store) => {
     directory = await stage.directory();
     const options =
       store === 'classic' ? { image: await hostImage(stage) } : await newestEngineOptions(stage);
-    const prepare = `${'prepare' in options ? options.prepare : ''}\n${NOEXEC_VOLUMES}`;
-    host = await NestedEngine.start(stage, { ...options, prepare, ports: [PORTS.shop] });
+    host = await NestedEngine.start(stage, { ...options, ports: [PORTS.shop] });
     await provideImages();
   });
   afterAll(() => stage?.close());

@@ -104,7 +104,7 @@ async function underlyingOwnImage(image: string, engine: Engine): Promise<string
     (await engine.finishedImage(image))?.config.Labels ?? {};
   if (madeFrom !== undefined) return RUNTIME_IMAGE;
   if (!(await engine.hasRuntime(image)))
-    return (await engine.canMountRuntime?.()) ? RUNTIME_SOURCE : RUNTIME_IMAGE;
+    return (await engine.canMountRuntime?.(RUNTIME_SOURCE)) ? RUNTIME_SOURCE : RUNTIME_IMAGE;
   return ownName(title) === undefined ? undefined : title;
 }
 

@@ -125,8 +125,12 @@ export interface Engine extends ImageStore {
   readonly files?: ContainerFiles;
   /** Set if the engine stores the cluster's gossip key. Otherwise, only the containers have it. */
   gossipKey?(): Promise<string>;
-  /** Whether `create` can mount the runtime into a node whose image lacks it. Otherwise, such images are wrapped. */
-  canMountRuntime?(): Promise<boolean>;
+  /**
+   * Whether `create` can mount the runtime into a node whose image lacks it. Otherwise, such images are wrapped.
+   *
+   * @param source an image of Rollcall's. If the engine has it, this also tests that a program in a volume can run.
+   */
+  canMountRuntime?(source?: string): Promise<boolean>;
   /** The last step of `create` for such a node. It is idempotent. @param source the `runtime` of its spec */
   installRuntime?(id: string, source: string): Promise<void>;
   containers(): Promise<EngineContainer[]>;

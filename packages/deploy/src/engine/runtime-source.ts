@@ -20,7 +20,7 @@ export async function findRuntimeSource(
   const firstOf = async (names: Iterable<string>) => {
     for (const name of names) {
       const image = await engine.finishedImage(name);
-      if (image?.config.Labels?.[LABEL]) return image.id;
+      if (image?.config.Labels?.[LABEL] && (await engine.canMountRuntime?.(image.id))) return image.id;
     }
     return undefined;
   };

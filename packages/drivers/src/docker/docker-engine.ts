@@ -224,9 +224,10 @@ export class DockerEngine extends DockerImageStore implements Engine {
     return (await this.ask(`create the container ${name}`, created, [404, 409]))?.id;
   }
 
-  async canMountRuntime(): Promise<boolean> {
+  async canMountRuntime(source?: string): Promise<boolean> {
     // Podman has no BuildKit. Its volumes and archives differ from Docker's.
-    return await this.ask('report its version', hasBuildKit(this.docker));
+    if (!(await this.ask('report its version', hasBuildKit(this.docker)))) return false;
+    return !source || ((await this.ask('test a volume', this.#installer.allowsExec(source), [404])) ?? true);
   }
 
   async create(cluster: string, given: DesiredContainer): Promise<string> {

@@ -26,7 +26,7 @@ import type { ContainerDefaults } from './container-defaults.ts';
 import { containerOptions } from './container-options.ts';
 
 /** The image's settings that the container overrides, as JSON. The engine may delete an image that is in use. */
-const ORIGINAL_LABEL = 'rollcall.original';
+export const ORIGINAL_LABEL = 'rollcall.original';
 const STOP_SIGNAL = 'X_ROLLCALL_STOP_SIGNAL';
 const EVENT_LOG = '/var/log/serf.log';
 /** Every user must be able to write to these. */

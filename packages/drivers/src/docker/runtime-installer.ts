@@ -1,18 +1,48 @@
 import { type ArchiveFiles, archiveOf, type Docker, statusOf } from '@rollcall/docker';
 import { INIT } from '../images/node-config.ts';
 import { runToCompletion } from './host-script.ts';
-import { originalConfig, runtimeBinds, runtimeVolume, startFiles } from './mounted-runtime.ts';
+import {
+  ORIGINAL_LABEL,
+  originalConfig,
+  runtimeBinds,
+  runtimeVolume,
+  startFiles,
+} from './mounted-runtime.ts';
 import { statPath } from './path-stat.ts';
 import { withUnstartedContainer } from './unstarted-container.ts';
+
+const AS_ROOT = { User: '0:0', NetworkDisabled: true };
+/** The shell's exit code. */
+const NOT_EXECUTABLE = 126;
 
 /** Completes a created container that mounts the runtime. The container keeps a prune from removing the volume. */
 export class RuntimeInstaller {
   readonly #docker: Docker;
   /** By source, while it runs. */
   readonly #filling = new Map<string, Promise<void>>();
+  #allowsExec: boolean | undefined;
 
   constructor(docker: Docker) {
     this.#docker = docker;
+  }
+
+  /** Volumes inherit `noexec`, which hardened servers set for /var. */
+  async allowsExec(source: string): Promise<boolean> {
+    this.#allowsExec ??= await this.#testExec(source);
+    return this.#allowsExec;
+  }
+
+  async #testExec(Image: string): Promise<boolean> {
+    const filters = { label: [ORIGINAL_LABEL], status: ['running'] };
+    if ((await this.#docker.listContainers({ limit: 1, filters })).length > 0) return true;
+    const Entrypoint = ['sh', '-c', 'cp /bin/true /volume; /volume/true'];
+    const { exitCode } = await runToCompletion(this.#docker, {
+      ...AS_ROOT,
+      Image,
+      Entrypoint,
+      Volumes: { '/volume': {} },
+    });
+    return exitCode !== NOT_EXECUTABLE;
   }
 
   /** Call it before the container is created. */
@@ -48,8 +78,7 @@ export class RuntimeInstaller {
     const { exitCode, output } = await runToCompletion(this.#docker, {
       Image: source,
       Entrypoint: ['/opt/rollcall/bin/export-runtime', '/volume'],
-      User: '0:0',
-      NetworkDisabled: true,
+      ...AS_ROOT,
       HostConfig: { Binds: [`${runtimeVolume(source)}:/volume`] },
     });
     if (exitCode !== 0) throw new Error(output.trim().split(/\r?\n/)[0] || `exit code ${exitCode}`);
