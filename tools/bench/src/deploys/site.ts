@@ -89,7 +89,10 @@ export class Site {
     await this.laptop.shell([`mkdir -p /${app}`, ...writes].join('\n'));
     if (tool === 'rollcall') return await this.#measure(tool, app, version, 'rollcall deploy');
     const image = `localhost:5000/${app}:${version}`;
-    const pull = `ssh -R 5000:127.0.0.1:5000 baseline '${this.#replace(app, image)}'`;
+    // A tunnel that belongs to the command would wait for the engine's idle connections.
+    const pull = `ssh -S /tmp/tunnel -MNf -R 5000:127.0.0.1:5000 baseline > /dev/null 2>&1
+      ssh -S /tmp/tunnel baseline '${this.#replace(app, image)}'
+      ssh -S /tmp/tunnel -O exit baseline`;
     return await this.#measure(
       tool,
       app,
