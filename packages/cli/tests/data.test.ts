@@ -35,7 +35,6 @@ beforeAll(async () => {
     stage.image('postgres', POSTGRES),
     stage.image('redis', REDIS),
   ]);
-  for (const image of Object.values(images)) stage.ownImage(`${image}:node`);
 });
 
 afterAll(async () => {

@@ -1,8 +1,7 @@
-import { accessSync, constants, lstatSync } from 'node:fs';
+import { accessSync, appendFileSync, constants, lstatSync, renameSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { EVENT_LOG, RUN } from './paths.ts';
-import { appendFileSync, renameSync, statSync } from 'node:fs';
 import type { Change } from '@rollcall/membership';
+import { EVENT_LOG, RUN } from './paths.ts';
 
 /** The log is rotated above this size. One rotated file is kept. */
 const MAX_BYTES = 1024 * 1024;
@@ -45,7 +44,8 @@ function eventLine({ kind, member }: Change, at: Date): string {
 /** The usual path is a link into `RUN`. A read-only container lacks it if the runtime is mounted. */
 export function eventLogPath(): string {
   try {
-    if (!lstatSync(EVENT_LOG, { throwIfNoEntry: false })?.isFile()) accessSync(dirname(EVENT_LOG), constants.W_OK);
+    if (!lstatSync(EVENT_LOG, { throwIfNoEntry: false })?.isFile())
+      accessSync(dirname(EVENT_LOG), constants.W_OK);
     return EVENT_LOG;
   } catch {
     return join(RUN, basename(EVENT_LOG));

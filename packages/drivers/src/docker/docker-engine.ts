@@ -225,7 +225,7 @@ export class DockerEngine extends DockerImageStore implements Engine {
   }
 
   async canMountRuntime(source?: string): Promise<boolean> {
-    // Podman has no BuildKit. Its volumes and archives differ from Docker's.
+    // This excludes Podman, on which a mounted runtime is untested.
     if (!(await this.ask('report its version', hasBuildKit(this.docker)))) return false;
     return !source || ((await this.ask('test a volume', this.#installer.allowsExec(source), [404])) ?? true);
   }
