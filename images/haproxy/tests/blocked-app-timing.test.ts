@@ -1,11 +1,12 @@
 /** This test measures time, so it needs an idle machine. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { AMPLE_TIME, Cluster } from '@rollcall/testkit';
+import { AMPLE_TIME, Cluster, untilCalm } from '@rollcall/testkit';
 import { expect, it, onTestFinished } from 'vitest';
 import { block, sendTo, serviceWith, startBlocking, untilShown, untilWatched } from './blocking/nodes.ts';
 import { untilRouted } from './scripted/services.ts';
 
 it('a blocked app with an HTTP check leaves the rotation within 3 s', async () => {
+  await untilCalm();
   const cluster = await Cluster.open('blocked-time', AMPLE_TIME);
   onTestFinished(() => cluster.close());
   const start = (name: string) => startBlocking(cluster, name, serviceWith('shop', '/'));

@@ -33,6 +33,9 @@ it('a machine that is suddenly overloaded loses no node and no request', async (
   expect(load / availableParallelism()).toBeGreaterThan(4);
   expect(new Set(results)).toEqual(new Set(['s1', 's2']));
   const history = JSON.parse((await ha.container.readFile('/run/rollcall/stories.json')) ?? '');
-  const uneventful = ['joined', 'ready', 'applied', 'first-request'].map((what) => ({ what }));
-  expect(history).toMatchObject({ s1: uneventful, s2: uneventful });
+  // `joined` is absent for a node that the balancer finds at its start.
+  for (const node of ['s1', 's2'])
+    expect(history[node].map(({ what }: { what: string }) => what).join()).toMatch(
+      /^(joined,)?ready,applied,first-request$/,
+    );
 });

@@ -1,21 +1,15 @@
-/** An app grows from one server to three, and lives through their faults. */
-import { cpus, loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isHarmed, KINDS, type RequestRecord } from '@rollcall/churn';
-import { AcmeServer, hostImage, request, Stage, until } from '@rollcall/testkit';
+import { KINDS, type RequestRecord } from '@rollcall/churn';
+import { request, Stage, until, untilCalm } from '@rollcall/testkit';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { randomLetters, removeNamed } from './named.ts';
-import { registryOptions } from './registry.ts';
-import { certificateAt, requestsDuring, respondingAt, SwarmApp } from './swarm-app.ts';
-import { joinSwarm, type Machine, SwarmMachines, untilHostIs, untilManagers } from './swarm-machines.ts';
-
-const ALL = ['one', 'three', 'two'];
-
-const withHealthCheck = (command: string) => ({ services: { web: { healthcheck: { test: command } } } });
+import { removeNamed } from './named.ts';
+import { respondingAt, type SwarmApp } from './swarm-app.ts';
+import { type Machine, untilHostIs, untilManagers, untilNothingRuns } from './swarm-machines.ts';
+import { ALL, ThreeHosts } from './three-hosts.ts';
 
 // The tests build on each other: each starts from the state that the previous one left.
 let stage: Stage;
-let machines: SwarmMachines;
+let hosts: ThreeHosts;
 let one: Machine;
 let two: Machine;
 let three: Machine;
@@ -23,11 +17,12 @@ let app: SwarmApp;
 
 beforeAll(async () => {
   stage = await Stage.open('swarm-faults');
-  machines = await SwarmMachines.start(stage, ['one', 'two', 'three'], ['three']);
-  [one, two, three] = machines.all as [Machine, Machine, Machine];
-  app = await SwarmApp.open(stage, machines);
-  await app.set({ NODES: '3' });
-});
+  hosts = await ThreeHosts.start(stage);
+  [one, two, three] = hosts.all;
+  app = hosts.app;
+  // This heartbeat is Docker's default.
+  await hosts.deploy('5s');
+}, 1_500_000);
 
 afterAll(async () => {
   if (app) await removeNamed(stage.docker, app.name);
@@ -35,28 +30,8 @@ afterAll(async () => {
 });
 
 afterEach(async ({ task }) => {
-  if (task.result?.state !== 'fail') return;
-  const script = 'docker node ls; docker service ps --no-trunc $(docker service ls --quiet)';
-  console.log(await one.engine.run('sh', '-c', script).catch(String), await app.run('ps'));
+  if (task.result?.state === 'fail') await hosts.logState();
 });
-
-async function harmedBy(change: () => Promise<unknown>, entries = machines.all): Promise<RequestRecord[]> {
-  const requests = await requestsDuring(entries, change);
-  console.log(`${requests.filter(isHarmed).length} of ${requests.length} requests harmed`);
-  return requests.filter(isHarmed);
-}
-
-async function untilAllServe(): Promise<void> {
-  await until('every host to serve from every node', async () => {
-    const nodes = (await app.ps())
-      .nodes('web')
-      .map(({ node }) => node)
-      .sort();
-    expect(nodes).toHaveLength(3);
-    for (const machine of machines.all) expect(await respondingAt(machine)).toEqual(nodes);
-    return true;
-  });
-}
 
 async function untilReplacedAt(machine: Machine): Promise<void> {
   await until('three nodes to respond again', () => respondingAt(machine), {
@@ -67,11 +42,6 @@ async function untilReplacedAt(machine: Machine): Promise<void> {
 /** Only requests that were at the lost host, or were sent there within 2 s, may fail, and only if they cannot be retried. */
 function expectOnlyInFlight(harmed: readonly RequestRecord[], faultAt: number): void {
   expect(harmed.filter(({ kind, sentAt }) => KINDS[kind].repeatable || sentAt > faultAt + 2_000)).toEqual([]);
-}
-
-/** All hosts share this machine, and a balancer on an overloaded one waits 5 s for a heartbeat instead of 1.1 s. */
-async function untilCalm(): Promise<void> {
-  await until('the load average to fall', loadavg, { accept: ([load = 0]) => load < 2 * cpus().length });
 }
 
 /** Reads from the balancers' histories when they took a node out of rotation. */
@@ -95,26 +65,18 @@ async function expectOutOfRotation(
   }
 }
 
-/** Gives one of Rollcall's images on the manager another layer. */
-async function rebuild(image: string): Promise<void> {
-  await one.engine.container.writeFiles({
-    '/context/Dockerfile': `FROM ${image}\nCOPY Dockerfile /opt/newer-${randomLetters()}\n`,
-  });
-  await one.docker('build', '--quiet', '--tag', image, '/context');
-}
-
 async function whileCutOff(machine: Machine, action: () => Promise<void>): Promise<void> {
-  const others = machines.all.filter((each) => each !== machine);
+  const others = hosts.all.filter((each) => each !== machine);
   const addresses = await Promise.all(others.map((each) => each.address()));
   await machine.dropping(['--source', addresses.join()], action);
-  for (const each of machines.all) await untilHostIs('ready', one, each);
+  for (const each of hosts.all) await untilHostIs('ready', one, each);
 }
 
 /** Cuts off the first host while the others are under load, and expects its database to keep running only there. */
 async function cutOffDatabaseHost(untilSwarmReacts: () => Promise<void>) {
   const filter = `volume=${app.name}_data`;
   const databases = () =>
-    Promise.all(machines.all.map((each) => each.docker('ps', '--quiet', '--filter', filter)));
+    Promise.all(hosts.all.map((each) => each.docker('ps', '--quiet', '--filter', filter)));
   const before = await databases();
   expect(before).toEqual([expect.stringMatching(/^\w+$/), '', '']);
   await untilCalm();
@@ -126,152 +88,27 @@ async function cutOffDatabaseHost(untilSwarmReacts: () => Promise<void>) {
       expect(await databases()).toEqual(before);
       times.restoredAt = Date.now();
     });
-    await untilAllServe();
+    await hosts.untilAllServe();
   };
-  const harmed = await harmedBy(cut, [two, three]);
+  const harmed = await hosts.harmedBy(cut, [two, three]);
   await app.succeed('deploy');
   expect(await databases()).toEqual(before);
-  expect(await app.succeed('exec db -- cat /data/starts')).toBe('start\nstart\nstart\nexit 0\n');
+  expect(await app.succeed('exec db -- cat /data/starts')).toBe('start\nstart\nexit 0\n');
   return { harmed, ...times };
 }
 
 /** After an election, the state of every host is unknown until it has reported to the new leader. */
 async function untilSwarmIsWhole(): Promise<void> {
   await untilManagers(3, one);
-  for (const machine of machines.all) await untilHostIs('ready', one, machine);
+  for (const machine of hosts.all) await untilHostIs('ready', one, machine);
 }
-
-async function untilNothingRuns(machine: Machine): Promise<void> {
-  await until(`no container on ${machine.name}`, () => machine.docker('ps', '--format', '{{.Names}}'), {
-    accept: (names) => names === '',
-  });
-}
-
-test('a cluster moves from one host to a Swarm with its data and certificate', async () => {
-  await app.configure(false);
-  await app.succeed('deploy');
-  const certificate = await until('a certificate', () => certificateAt(one));
-  await one.docker('swarm', 'init');
-  await joinSwarm(one, two);
-  await app.configure({});
-  expect(await app.run('deploy')).toMatch(/runs on one host, but the file has the swarm key.*exit 1/s);
-  await app.succeed('down');
-  await app.succeed('deploy');
-  await until('the same certificate', () => certificateAt(two), {
-    accept: (serial) => serial === certificate,
-  });
-  expect(await app.succeed('exec db -- cat /data/starts')).toBe('start\nstart\nexit 0\n');
-}, 1_500_000);
-
-test('a host that cannot get the images is named before anything changes', async () => {
-  await joinSwarm(one, three);
-  await app.configure({ hosts: { two: two.host, three: two.host } });
-  await app.set({ VERSION: '2' });
-  expect(await app.run('deploy')).toMatch(/cannot connect to the host three.*on another machine.*exit 1/s);
-  expect(await app.succeed('releases --json')).not.toContain('"number": 2');
-  await three.docker('swarm', 'leave');
-  await one.docker('node', 'rm', '--force', 'three');
-  await app.configure({});
-  await app.set({ VERSION: '1' });
-});
-
-test('a third host costs a join and a deploy', async () => {
-  const joinAndDeploy = async () => {
-    const startedAt = performance.now();
-    await joinSwarm(one, three);
-    const responding = until('a response from three', async () => (await request(three.url)).status === 200);
-    const logging = responding.then(() =>
-      console.log(`first response after ${Math.round(performance.now() - startedAt)} ms`),
-    );
-    const [output] = await Promise.all([app.succeed('deploy'), logging]);
-    expect(output).toMatch(/only one manager.*docker node promote three two/s);
-  };
-  expect(await harmedBy(joinAndDeploy, [one, two])).toEqual([]);
-  expect((await app.ps()).hostsOf('web')).toEqual(ALL);
-  await untilAllServe();
-});
-
-test('a deploy, a rollback, a restart and scaling lose no request', async () => {
-  await app.configure({}, withHealthCheck('test "$$VERSION in $$PWD" = "2 in /app"'));
-  await app.set({ VERSION: '2' });
-  const harmed = await harmedBy(async () => {
-    for (const line of ['deploy', 'rollback --watch 1', 'restart web --watch 1', 'scale 5', 'scale 3'])
-      await app.succeed(line);
-  });
-  expect(harmed).toEqual([]);
-  expect((await app.ps()).nodes('web').map(({ container }) => container?.release)).toEqual([1, 1, 1]);
-  await app.configure({});
-  await app.set({ VERSION: '1' });
-});
-
-test('a version that crashes is rolled back', async () => {
-  await app.set({ WEB_COMMAND: 'node --no-such-option' });
-  const harmed = await harmedBy(async () => {
-    expect(await app.run('deploy')).toMatch(/rolled back.*The app runs release 1.*exit 1/s);
-  });
-  expect(harmed).toEqual([]);
-  await app.set({ WEB_COMMAND: '' });
-});
-
-test('a version that fails a custom health check replaces no node', async () => {
-  const names = async () =>
-    (await app.ps())
-      .nodes('web')
-      .map(({ node }) => node)
-      .sort();
-  const before = await names();
-  await app.configure({}, withHealthCheck('echo "version $$VERSION in $$PWD"; false'));
-  const harmed = await harmedBy(async () => {
-    const output = await app.run('deploy --ready-limit 20');
-    // Two nodes are replaced first, so at least one of them is on another host.
-    expect(output).toMatch(/(: its health check fails: version 1 in \/app\n.*){2}rolled back.*exit 1/s);
-  }).finally(() => app.configure({}));
-  expect(harmed).toEqual([]);
-  expect(await names()).toEqual(before);
-});
-
-test('an interrupted deploy of a version that never becomes ready loses no request', async () => {
-  await app.set({ WEB_COMMAND: 'sleep 600' });
-  const isUpdating = async () => (await app.ps()).nodes('web').length > 3;
-  const harmed = await harmedBy(async () => {
-    await app.interruptDeploy('SIGINT', isUpdating);
-    await untilAllServe();
-    await app.interruptDeploy('SIGKILL', isUpdating);
-    expect(await app.run('scale 4')).toMatch(/Swarm is still updating.*exit 1/s);
-    expect(await app.run('deploy --ready-limit 20')).toMatch(/rolled back.*The app runs release 1.*exit 1/s);
-  });
-  expect(harmed).toEqual([]);
-  await app.set({ WEB_COMMAND: '' });
-});
-
-test('an upgrade loses no request', async () => {
-  const upgradable = async () => {
-    const overview = await app.ps();
-    return [...overview.nodes(null), ...overview.nodes('worker')];
-  };
-  const before = (await upgradable()).map(({ node }) => node);
-  for (const image of ['rollcall/haproxy', 'rollcall/runtime']) await rebuild(image);
-  expect(await harmedBy(() => app.succeed('upgrade --watch 1'))).toEqual([]);
-  const after = await upgradable();
-  expect(after.filter(({ node }) => before.includes(node))).toEqual([]);
-});
-
-test('a host is drained and taken back without a lost request', async () => {
-  const harmed = await harmedBy(async () => {
-    await app.succeed('drain --host two');
-    expect((await app.ps()).hostsOf('web')).not.toContain('two');
-    await app.succeed('drain --host two --undo');
-  });
-  expect(harmed).toEqual([]);
-  expect((await app.ps()).hostsOf('web')).toEqual(ALL);
-});
 
 test('a link with a low MTU is reported by name', async () => {
   const rule = ['--protocol', 'udp', '--dport', '4789', '--match', 'length', '--length', '1400:'];
   expect(await two.dropping(rule, () => app.succeed('ps'))).toMatch(
     /two: small packets reach it, but large ones do not/,
   );
-  await untilAllServe();
+  await hosts.untilAllServe();
 });
 
 test('a host that is cut off costs only its requests in flight, blocks no command, and returns', async () => {
@@ -289,9 +126,9 @@ test('a host that is cut off costs only its requests in flight, blocks no comman
       expect(await app.succeed('ps')).toContain('three: it is down');
       await untilReplacedAt(one);
     });
-    await untilAllServe();
+    await hosts.untilAllServe();
   };
-  expectOnlyInFlight(await harmedBy(cut, [one, two]), cutAt);
+  expectOnlyInFlight(await hosts.harmedBy(cut, [one, two]), cutAt);
   await app.succeed('deploy');
   expect((await app.ps()).hostsOf('web')).toEqual(ALL);
 });
@@ -314,11 +151,11 @@ test('a host that is killed costs only its requests in flight, blocks no command
       await app.succeed(line);
     for (const line of ['rollback', 'deploy']) await app.succeed(`${line} --watch 0`);
     await three.engine.container.start();
-    await untilAllServe();
+    await hosts.untilAllServe();
     expect(await app.succeed('ps')).toContain('three: it has missed a deploy');
     await app.succeed('deploy');
   };
-  expectOnlyInFlight(await harmedBy(kill, [one, two]), killedAt);
+  expectOnlyInFlight(await hosts.harmedBy(kill, [one, two]), killedAt);
   expect((await app.ps()).hostsOf('web')).toEqual(ALL);
 });
 
@@ -330,11 +167,11 @@ test('the other hosts serve while the manager is down, and its database starts o
     // This is longer than the other hosts wait for the manager's heartbeats.
     await sleep(20_000);
     await one.engine.container.start();
-    await untilAllServe();
+    await hosts.untilAllServe();
   };
-  expectOnlyInFlight(await harmedBy(reboot, [two, three]), killedAt);
+  expectOnlyInFlight(await hosts.harmedBy(reboot, [two, three]), killedAt);
   await until('the database', () => app.run('exec db -- cat /data/starts'), {
-    accept: (output) => output === 'start\nstart\nstart\nexit 0\n',
+    accept: (output) => output === 'start\nstart\nexit 0\n',
   });
 });
 
@@ -355,7 +192,7 @@ test('the other hosts serve while the only manager is cut off, and its database 
 
 test("a host that has missed the balancers' image refuses clients until the next deploy", async () => {
   await whileCutOff(three, async () => {
-    await rebuild('rollcall/haproxy');
+    await hosts.rebuild('rollcall/haproxy');
     await untilHostIs('down', one, three);
     await untilReplacedAt(one);
     expect(await app.succeed('upgrade --watch 1')).toContain("the host three lacks the balancers' new image");
@@ -363,7 +200,7 @@ test("a host that has missed the balancers' image refuses clients until the next
   await untilNothingRuns(three);
   await expect(request(three.url)).rejects.toThrow(/ECONNRE|hang up/);
   expect(await app.succeed('deploy')).toContain('added three to the cluster');
-  await untilAllServe();
+  await hosts.untilAllServe();
 });
 
 test('with three managers, the first is cut off and returns at the cost of its requests in flight', async () => {
@@ -400,112 +237,11 @@ test('a database whose host boots without a Swarm leader stays stopped, and ps e
     await Promise.all(others.map((each) => each.unpause()));
   }
   await untilSwarmIsWhole();
-  await untilAllServe();
+  await hosts.untilAllServe();
   expect(await app.succeed('ps')).toMatch(/Docker could not start it: .*retry with `rollcall restart db`/);
   await app.succeed('restart db');
   expect(await app.succeed('exec db -- cat /data/starts')).toBe(`start\n${starts}`);
   await app.succeed('deploy');
-});
-
-test('every host serves the certificate of a CA that validates at only one of them', async () => {
-  const ca = await AcmeServer.start({ stage, network: machines.network });
-  const { ROLLCALL_HTTPS: _isOn, ...variables } = ca.variables;
-  const host = 'two.rollcall.test';
-  // The later tests send their requests to the other routes.
-  const route = `/,shop.localhost,${host}`;
-  await app.configure(
-    {},
-    { cluster: { 'balancer-env': variables }, services: { web: { 'x-rollcall': { route } } } },
-  );
-  await app.succeed('deploy --watch 0');
-  await until('the certificate at every balancer', () => app.succeed('ps'), {
-    accept: (report) => /^two.rollcall.test +Pebble[^;]*left$/m.test(report),
-  });
-  expect(new Set(await Promise.all(machines.all.map((each) => certificateAt(each, host)))).size).toBe(1);
-});
-
-test('with a private registry, a deploy needs no connection to the other hosts', async () => {
-  const [image, storage] = await Promise.all([hostImage(stage), stage.directory()]);
-  // A registry needs no certificate on loopback, so each host gets a front for the same storage.
-  const startRegistry = ({ engine }: Machine) =>
-    stage.run({
-      image,
-      ...registryOptions({ requiresLogin: true }),
-      binds: [`${storage}:/registry`],
-      network: `container:${engine.container.id}`,
-    });
-  await Promise.all([one, two].map(startRegistry));
-  await app.configure({ registry: '127.0.0.1:5000/shop' });
-  await app.set({ VERSION: '4' });
-  expect(await app.run('deploy')).toMatch(/no basic auth credentials.*docker login.*exit 1/s);
-  await app.logInToRegistry('127.0.0.1:5000', one);
-  expect(await app.run('deploy')).toMatch(
-    /the host three cannot get the image "127.0.0.1:5000\/shop@sha256:.*exit 1/s,
-  );
-  await startRegistry(three);
-  await app.configure({
-    registry: '127.0.0.1:5000/shop',
-    hosts: { two: 'unknown-user', three: 'unknown-user' },
-  });
-  expect(await harmedBy(() => app.succeed('deploy --watch 1'))).toEqual([]);
-  expect((await app.ps()).hostsOf('web')).toEqual(ALL);
-  for (const machine of machines.all) {
-    const id = await machine.docker('ps', '--quiet', '--filter', 'label=rollcall.prefix=web');
-    expect(await machine.docker('inspect', '--format', '{{.Config.Image}}', id)).toContain(
-      ':5000/shop@sha256:',
-    );
-  }
-});
-
-test('the cluster moves back to one host with its data and certificate, even if the first down fails', async () => {
-  const certificate = await certificateAt(one);
-  const starts = await app.succeed('exec db -- cat /data/starts');
-  await app.configure(false);
-  expect(await app.run('deploy')).toMatch(/runs on a Swarm.*Anonymous volumes are not reattached.*exit 1/s);
-  const sleeper = ['--entrypoint', '/opt/rollcall/bin/sleep', 'rollcall/runtime', '600'];
-  const stranger = await one.docker('run', '--detach', '--network', app.name, ...sleeper);
-  expect(await app.run('down')).toContain('NETWORK_IN_USE');
-  for (const kind of ['secret', 'config'])
-    expect(await one.docker(kind, 'ls', '--format', '{{.Name}}')).toBe(`${app.name}.https-secret`);
-  await one.docker('rm', '--force', stranger);
-  expect(await app.succeed('down')).toContain(`${app.name} is down`);
-  await app.succeed('deploy');
-  expect(await respondingAt(one)).toEqual(['s1', 's2', 's3']);
-  await until('the same certificate', () => certificateAt(one), {
-    accept: (serial) => serial === certificate,
-  });
-  expect(await app.succeed('exec db -- cat /data/starts')).toBe(`start\n${starts}`);
-  for (const machine of [two, three]) await untilNothingRuns(machine);
-});
-
-test('on one host, an upgrade of the only balancer loses no request, and a reboot needs no command', async () => {
-  const balancer = () => one.docker('ps', '--quiet', '--filter', 'label=rollcall.role=balancer');
-  const before = await balancer();
-  await rebuild('rollcall/haproxy');
-  expect(await harmedBy(() => app.succeed('upgrade --watch 1'), [one])).toEqual([]);
-  expect(await balancer()).not.toBe(before);
-  const [nodes, certificate] = [await respondingAt(one), await certificateAt(one)];
-  await one.engine.container.kill();
-  await one.engine.container.start();
-  await until('the same nodes', () => respondingAt(one), { accept: (seen) => `${seen}` === `${nodes}` });
-  expect(await certificateAt(one)).toBe(certificate);
-});
-
-test('a local manager gets a new cluster, and deploys to it without a lost request', async () => {
-  await app.succeed('down');
-  await one.engine.load(await stage.docker.getImage('rollcall/webapp').get());
-  await untilSwarmIsWhole();
-  await app.logInTo(one);
-  await app.configure({ mtu: 1400 }, { cluster: { host: undefined } });
-  expect(await app.succeed('deploy')).toMatch(/add the host two.*first-token.*runs release 1/s);
-  await untilAllServe();
-  await app.set({ VERSION: '5' });
-  expect(await harmedBy(() => app.succeed('deploy --watch 1'))).toEqual([]);
-  const overview = await app.ps();
-  expect(overview.hostsOf('web')).toEqual(ALL);
-  expect(await app.succeed(`exec ${overview.nodeOn(two, 'web')} -- printenv VERSION`)).toBe('5\nexit 0\n');
-  // VXLAN takes 50 bytes.
-  expect(await app.succeed('exec web -- sh -c "cat /sys/class/net/*/mtu"')).toMatch(/^1350$/m);
 });
 
 test('down finishes while a host is down', async () => {

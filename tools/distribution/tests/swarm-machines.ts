@@ -126,9 +126,9 @@ export class SwarmMachines {
   }
 }
 
-export async function formSwarm(manager: Machine, worker: Machine): Promise<void> {
-  // A host counts as down after three missed heartbeats, which a busy machine delays.
-  await manager.docker('swarm', 'init', '--dispatcher-heartbeat', '30s');
+/** @param heartbeat long by default: a host counts as down after three missed ones, which a busy machine delays */
+export async function formSwarm(manager: Machine, worker: Machine, heartbeat = '30s'): Promise<void> {
+  await manager.docker('swarm', 'init', '--dispatcher-heartbeat', heartbeat);
   await joinSwarm(manager, worker);
 }
 
@@ -155,5 +155,11 @@ export async function untilHostIs(
 export async function untilManagers(count: number, manager: Machine): Promise<void> {
   await until(`${count} managers`, () => manager.docker('node', 'ls', '--format', '{{.ManagerStatus}}'), {
     accept: (states) => states.match(/\w+/g)?.length === count && !states.includes('Unreachable'),
+  });
+}
+
+export async function untilNothingRuns(machine: Machine): Promise<void> {
+  await until(`no container on ${machine.name}`, () => machine.docker('ps', '--format', '{{.Names}}'), {
+    accept: (names) => names === '',
   });
 }

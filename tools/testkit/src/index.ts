@@ -1,5 +1,6 @@
 export { AcmeServer, BLOCKED_HOST, EXTERNAL_ACCOUNT } from './acme-server.ts';
 export { AMPLE_TIME } from './ample-time.ts';
+export { untilCalm } from './calm.ts';
 export { Balancer } from './cluster/balancer.ts';
 export { Cluster, type NodeOptions } from './cluster/cluster.ts';
 export { handlerOptions } from './cluster/handler-options.ts';

@@ -33,7 +33,15 @@ export const SAFETY = testFiles({
 export const EXCLUSIVE = testFiles({
   'images/haproxy': ['blocked-app-timing', 'overload'],
   'tools/bench': ['quick'],
-  'tools/distribution': ['crowded-server', 'reproducible', 'several-apps', 'swarm-faults', 'unequal-apps'],
+  'tools/distribution': [
+    'crowded-server',
+    'reproducible',
+    'several-apps',
+    'swarm-faults',
+    'swarm-growth',
+    'swarm-rollouts',
+    'unequal-apps',
+  ],
   'tools/lab': ['lab'],
 });
 
