@@ -15,13 +15,11 @@ local function send(txn, event)
   txn:Info(table.concat({ event, txn.sf:srv_name(), txn.sf:capture_req_method(), path }, ' '))
 end
 
-local function report(txn)
+local function report(txn, since)
   local sent = txn:get_var('txn.notices') or 0
   local notice = NOTICES[sent + 1]
   if not notice then return end
-  local now, since = txn.f:date(0, 'ms'), txn:get_var('txn.sent_at')
-  if not since then return txn:set_var('txn.sent_at', now) end
-  if now - since < notice.ms then return end
+  if txn.f:date(0, 'ms') - since < notice.ms then return end
   txn:set_var('txn.notices', sent + 1)
   send(txn, notice.name)
 end
@@ -34,8 +32,15 @@ end
 
 -- Extends hung_nodes.watch, which yields for as long as the request waits at its first node.
 function delays.watch(txn)
+  -- Most requests get here twice, when they are sent and with their response, so those calls do the least possible.
+  if txn.res:input() > 0 and not txn:get_var('txn.moved') then return act.CONTINUE end
+  local since = txn:get_var('txn.sent_at')
+  if not since then
+    txn:set_var('txn.sent_at', txn.f:date(0, 'ms'))
+    return txn.res:may_recv() and hung_nodes.check_later() or act.CONTINUE
+  end
   local result = hung_nodes.watch(txn)
-  if result == act.YIELD then report(txn) else report_if_abandoned(txn) end
+  if result == act.YIELD then report(txn, since) else report_if_abandoned(txn) end
   return result
 end
 

@@ -9,7 +9,13 @@ local function count_checks(txn)
   local server, before = txn.sf:be_name() .. '/' .. txn.sf:srv_name(), txn:get_var('txn.hung_checks')
   if routes.exact('HUNG:' .. server) then return (before or 0) + 1 end
   -- A request that a blocked app has not read cannot be what blocks it, so it moves at once. No report covers a new request.
-  return before and routes.exact('UNREAD:' .. server .. ':' .. txn.sf:bc_src_port()) and 2 or 0
+  local is_new = not before and not txn:get_var('txn.sent_at')
+  return not is_new and routes.exact('UNREAD:' .. server .. ':' .. txn.sf:bc_src_port()) and 2 or 0
+end
+
+function hung_nodes.check_later()
+  act.wake_time(CHECK_INTERVAL_MS)
+  return act.YIELD
 end
 
 -- Counts in txn.hung_checks how many checks in a row have found the server hung. At two, a rule closes the connection.
@@ -23,8 +29,7 @@ function hung_nodes.watch(txn)
   txn:set_var('txn.hung_checks', checks)
   if checks >= 2 then txn:set_var('txn.moved', true) end
   if not is_waiting or checks >= 2 then return act.CONTINUE end
-  act.wake_time(CHECK_INTERVAL_MS)
-  return act.YIELD
+  return hung_nodes.check_later()
 end
 
 return hung_nodes
