@@ -216,6 +216,7 @@ async function start(context: Context<BalancerConfig>): Promise<Balancer> {
     log,
     limits: () => balancer.rateLimits,
   });
+  context.cluster.on('view', () => rates.resume());
   await PageServer.listen(
     paths.HANDLER_SOCKET,
     paths.PAGE_DIRECTORY,

@@ -20,7 +20,7 @@ import { OneAtATime } from './one-at-a-time.ts';
 import { identityPortFor } from './ports.ts';
 import type { Queries } from './query.ts';
 import { type IsReachable, isReachable } from './reachable.ts';
-import { RefreshSchedule } from './refresh-schedule.ts';
+import { RefreshSchedule, SLOW_POLL_INTERVAL_MS } from './refresh-schedule.ts';
 import { parseSeed, resolveSeeds } from './seeds.ts';
 import type { RpcOptions } from './serf-client.ts';
 import { TagReconciler } from './tag-reconciler.ts';
@@ -35,7 +35,6 @@ const REACHABLE_FOR_MS = 1_000;
 const JOIN_TIMEOUT_MS = 5_000;
 /** An event may be lost, so the members are polled, too. */
 const POLL_INTERVAL_MS = 2_000;
-const POLL_INTERVAL_WITHOUT_EVENTS_MS = 10_000;
 const FAREWELL_POLL_MS = 5;
 /** The agent responds within a few ms, unless it is restarting. */
 const DISCLOSE_TIMEOUT_MS = 200;
@@ -128,7 +127,7 @@ export class Cluster extends EventEmitter<{ view: [View, readonly Change[]]; pro
     this.#isReachable = options.isReachable ?? isReachable;
     this.#answerer = new Answerer(log);
     this.#schedule = new RefreshSchedule({
-      pollIntervalMs: followsEvents ? POLL_INTERVAL_MS : POLL_INTERVAL_WITHOUT_EVENTS_MS,
+      pollIntervalMs: followsEvents ? POLL_INTERVAL_MS : SLOW_POLL_INTERVAL_MS,
       refresh: () => this.#readMembers(),
       onError: (error) => this.#logUnlessClosed(error, 'cannot refresh the member list'),
     });

@@ -104,3 +104,15 @@ test('it does not refresh after it is closed', async () => {
   await vi.advanceTimersByTimeAsync(10_000);
   expect(began).toEqual([0]);
 });
+
+test('polls slow down after half a minute without an event, until the next one', async () => {
+  open(100);
+  const lastPause = () => Number(began.at(-1)) - Number(began.at(-2)) - 100;
+  await vi.advanceTimersByTimeAsync(30_000);
+  expect(lastPause()).toBe(2_000);
+  await vi.advanceTimersByTimeAsync(30_000);
+  expect(lastPause()).toBe(10_000);
+  schedule.refreshSoon();
+  await vi.advanceTimersByTimeAsync(3_000);
+  expect(lastPause()).toBe(2_000);
+});

@@ -11,9 +11,12 @@ const REST_FACTOR = 2;
 const MAX_REST_MS = 2_000;
 /** Up to this much rest can be deferred, so that a short burst of changes is handled without delay. */
 const MAX_DEBT_MS = 100;
+/** Events are lost in bursts, so after this many polls without any, the slow interval applies. */
+const POLLS_AFTER_EVENT = 15;
+export const SLOW_POLL_INTERVAL_MS = 10_000;
 
 export interface RefreshScheduleOptions {
-  /** The interval between refreshes when there are no events, in ms. */
+  /** The interval between refreshes that follow an event, in ms. */
   readonly pollIntervalMs: number;
   readonly refresh: () => Promise<void>;
   /** Called when a background refresh fails. */
@@ -30,6 +33,7 @@ export class RefreshSchedule {
   #timer: NodeJS.Timeout | undefined;
   /** Whether an event has arrived since the last refresh began. */
   #hasEvent = false;
+  #refreshesSinceEvent = 0;
   #restsUntil = Number.NEGATIVE_INFINITY;
   #nextPollAt: number;
   #isRefreshing = false;
@@ -51,6 +55,7 @@ export class RefreshSchedule {
 
   /** Call this for every event. */
   refreshSoon(): void {
+    this.#refreshesSinceEvent = 0;
     if (this.#hasEvent) return;
     this.#hasEvent = true;
     if (!this.#isRefreshing) this.#schedule();
@@ -72,7 +77,8 @@ export class RefreshSchedule {
       const endedAt = performance.now();
       const debt = Math.min(Math.max(0, this.#restsUntil - startedAt), MAX_DEBT_MS);
       this.#restsUntil = endedAt + Math.min(debt + REST_FACTOR * (endedAt - startedAt), MAX_REST_MS);
-      this.#nextPollAt = endedAt + this.#options.pollIntervalMs;
+      const isQuiet = ++this.#refreshesSinceEvent > POLLS_AFTER_EVENT;
+      this.#nextPollAt = endedAt + (isQuiet ? SLOW_POLL_INTERVAL_MS : this.#options.pollIntervalMs);
       this.#isRefreshing = false;
       this.#schedule();
     }

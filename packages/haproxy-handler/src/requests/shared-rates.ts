@@ -43,10 +43,16 @@ export class SharedRates {
   /** The peers' rates in HAProxy's map, as JSON. Initially unknown, because HAProxy can outlive a handler. */
   #others: string | undefined;
   #isBusy = false;
+  #timer: NodeJS.Timeout | undefined;
 
   constructor(options: SharedRatesOptions) {
     this.#options = options;
-    setInterval(() => void this.#update(), EVERY_MS);
+    this.resume();
+  }
+
+  /** Call it when the members change. The updates pause while there is no other balancer. */
+  resume(): void {
+    this.#timer ??= setInterval(() => void this.#update(), EVERY_MS);
   }
 
   /** The rates of this balancer's busiest clients. */
@@ -59,6 +65,10 @@ export class SharedRates {
     this.#isBusy = true;
     try {
       await this.#exchange();
+      if (this.#others === '{}' && otherBalancers(this.#options.view(), this.#options.self).length === 0) {
+        clearInterval(this.#timer);
+        this.#timer = undefined;
+      }
     } catch (error) {
       // HAProxy may be restarting. The next update follows in a second.
       this.#options.log.debug({ err: error }, 'cannot share request rates with the other balancers');
