@@ -1,4 +1,4 @@
-/** A check lists the engine's containers, and inspects each one that is waited for. */
+/** A check inspects each container that is waited for. */
 const PAUSE_MS = 200;
 /** While ready nodes are watched, their exits and failed responses are counted between checks. */
 const WATCH_PAUSE_MS = 500;

@@ -1,5 +1,6 @@
 import { displayName, type FoundContainer, isLive } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
+import type { Cluster } from '../../state/cluster.ts';
 import type { DeployContext } from '../../state/context.ts';
 import { ExitWatch, findFault } from '../../state/exits.ts';
 import {
@@ -17,6 +18,7 @@ import type { HealthWatch } from './health-watch.ts';
 import { logExcerpt } from './log-excerpt.ts';
 import { type NotReady, notReady } from './not-ready.ts';
 import type { ReadyTimes } from './ready-times.ts';
+import { RecentSnapshot } from './recent-snapshot.ts';
 import { RunningWatch } from './running.ts';
 import { readyTimeoutFor, WaitTimeouts } from './timeouts.ts';
 import { WatchClock } from './watch-clock.ts';
@@ -77,12 +79,19 @@ export async function untilReady(
   let endsAt: number | undefined;
   const everyMs = (checkMs: number) =>
     pace.pauseMs(checkMs, endsAt && !verification?.responses?.isUndecided ? endsAt - clock.now() : undefined);
+  const snapshot = new RecentSnapshot(context);
+  const inspect = async (cluster: Cluster) => {
+    const awaited = await running.require(all, cluster.containers);
+    return { cluster, awaited, ...(await check(awaited, cluster.containers, context)) };
+  };
   await poll(context, { everyMs }, async () => {
-    const cluster = await context.read();
-    const { containers } = cluster;
-    const awaited = await running.require(all, containers);
+    const inspected = await snapshot.check(
+      inspect,
+      ({ missing, balancers }) =>
+        missing.some(({ node }) => served.has(node)) || [...balancers.values()].includes(undefined),
+    );
+    const { cluster, awaited, missing: outOfRotation, own } = inspected;
     const titles = new Map(awaited.map((each) => [each.node, displayName(each)]));
-    const { missing: outOfRotation, own } = await check(awaited, containers, context);
     const inRotation = awaited.filter(({ node }) => !outOfRotation.some((each) => each.node === node));
     const missing = [...outOfRotation, ...((await verification?.health.check(inRotation)) ?? [])];
     const ended = await Promise.all(awaited.map((each) => exits.check(each, own.get(each.node))));
@@ -183,12 +192,12 @@ async function check(
   awaited: readonly FoundContainer[],
   containers: readonly FoundContainer[],
   { engine, awaitingRoutes }: DeployContext,
-): Promise<{ missing: NotReady[]; own: Statuses }> {
+): Promise<{ missing: NotReady[]; own: Statuses; balancers: Statuses }> {
   const [own, balancers] = await Promise.all([
     readStatuses(engine, awaited),
     readBalancers(engine, containers),
   ]);
-  return { missing: notReady(awaited, balancers, own, awaitingRoutes), own };
+  return { missing: notReady(awaited, balancers, own, awaitingRoutes), own, balancers };
 }
 
 /** Leaves out the advice that follows a reason's first sentence. */

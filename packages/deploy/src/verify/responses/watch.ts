@@ -52,7 +52,7 @@ export class ResponseWatch {
 
   /**
    * @param nodes the new nodes that are in rotation
-   * @param cluster a current snapshot
+   * @param cluster a recent snapshot
    * @throws CliError `BAD_RESPONSES`
    */
   async check(nodes: readonly FoundContainer[], cluster: Cluster): Promise<void> {
