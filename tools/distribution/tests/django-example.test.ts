@@ -180,8 +180,8 @@ test('a deploy continues after its connection broke and after Ctrl-C, and the si
   expect(await interrupted).toBe('130\n');
 
   expect(await succeed(DEPLOY)).toContain('runs release 3');
-  // The balancer with its three port holders, two web nodes with their name holder, the worker and the database.
-  expect((await containers()).split('\n')).toHaveLength(9);
+  // The balancer with its two port holders, two web nodes with their name holder, the worker and the database.
+  expect((await containers()).split('\n')).toHaveLength(8);
   expect(await title()).toBe('Third');
   expect(client.takeFailures()).toEqual([]);
 });

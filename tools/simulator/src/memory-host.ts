@@ -109,7 +109,7 @@ export class MemoryHost implements HostState {
     const labels = oneOff
       ? { ...spec.labels, ...oneOffLabels(cluster, oneOff) }
       : containerLabels(cluster, desired);
-    const held = portOptions(cluster, desired, this.images.get(imageId).config);
+    const held = portOptions(cluster, desired, this.images.get(imageId).config, true);
     const id = this.reserve(name, { ...labels, ...held.labels }, imageId);
     if (id === undefined) throw new CliError('ENGINE_FAILED', `the name ${name} is taken`);
     const mounts = Object.entries({ ...spec.volumes, ...inheritedVolumes }).map(([path, volume]): Mount => {

@@ -33,3 +33,12 @@ it('a stand-in takes no port from the balancer that still serves it', () => {
 it('a balancer that publishes its own ports, such as after a rollback, gets them back', () => {
   expect(planned(foundBalancer('ha', published))).toEqual({ remove: [80, 1936], create: [] });
 });
+
+it("a balancer takes its dashboard's port from the holder of an earlier version, but its stand-in does not", () => {
+  const withoutDashboard = (node: string) => ({
+    ...foundBalancer(node, published),
+    heldPorts: [at(80), at(443)],
+  });
+  expect(planned(withoutDashboard('ha'))).toEqual({ remove: [1936], create: [] });
+  expect(planned(withoutDashboard('ha-next'))).toEqual({ remove: [], create: [] });
+});

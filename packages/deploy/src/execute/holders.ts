@@ -30,7 +30,9 @@ export function planHolders(
   const isFree = ({ port }: HostPort) =>
     !containers.some(({ published }) => published.some((each) => each.port === port));
   const create = closedPorts.filter((port) => node !== STAND_IN || isFree(port));
-  const needed = heldPorts ? create.map(({ port }) => port) : spec?.published ? portsOf(spec.published) : [];
+  const ports = spec?.published && node !== STAND_IN ? portsOf(spec.published) : [];
+  const own = ports.filter((port) => !heldPorts?.some((held) => held.port === port));
+  const needed = [...create.map(({ port }) => port), ...own];
   return { remove: holders.filter(({ port }) => needed.includes(port)), create };
 }
 

@@ -19,7 +19,7 @@ export function supportsPortHolders({ Labels }: ImageConfig): boolean {
   return Labels?.[SUPPORT_LABEL] === 'supported';
 }
 
-/** The first balancer and its stand-in use holders for all their TCP ports. */
+/** The first balancer and its stand-in use holders for their TCP ports. */
 export function ownsPortHolders({ node }: Pick<DesiredContainer, 'node'>): boolean {
   return node === balancerName(0) || node === STAND_IN;
 }

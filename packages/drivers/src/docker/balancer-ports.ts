@@ -13,6 +13,7 @@ import {
   HOLDER_SOCKETS,
   type HostPort,
   type ImageConfig,
+  isLoopback,
   nameHolderLabels,
   nameHolderName,
   ownsPortHolders,
@@ -48,20 +49,33 @@ function isOn(value: string | undefined): boolean {
   return value?.trim().toLowerCase() === 'on';
 }
 
-/** The ports that a container publishes itself, and what it needs to use port holders. Only balancers have any. */
-export function portOptions(cluster: string, container: DesiredContainer, image: ImageConfig) {
+/**
+ * The ports that a container publishes itself, and what it needs to use port holders. Only balancers have any.
+ *
+ * @param canBind whether it can publish at one address. A Swarm task publishes at all.
+ */
+export function portOptions(
+  cluster: string,
+  container: DesiredContainer,
+  image: ImageConfig,
+  canBind = false,
+) {
   const { env, published, sharedPorts } = container.spec;
-  const tcp = published ? { ...clientPorts(published, env), ...statsPort(published) } : {};
+  // A dashboard at loopback has no visitors, so a short gap does not justify a container.
+  const isPrivate = canBind && published !== undefined && isLoopback(statsAddress(published));
+  const tcp = published ? { ...clientPorts(published, env), ...(!isPrivate && statsPort(published)) } : {};
   const isOwner = supportsPortHolders(image) && ownsPortHolders(container);
   const shared = supportsPortHolders(image) && sharedPorts ? clientPorts(sharedPorts, env) : {};
   const held = Object.entries(isOwner ? tcp : shared);
-  const unshareable = published ? unshareablePorts(published, container) : {};
-  const own = { ...(!isOwner && tcp), ...(container.node !== STAND_IN && unshareable) };
+  const unshared = published
+    ? { ...(isPrivate && statsPort(published)), ...unshareablePorts(published, container) }
+    : {};
+  const own = { ...(!isOwner && tcp), ...(container.node !== STAND_IN && unshared) };
   const heldPorts = held.map(([target, port]) => `${Number.parseInt(target, 10)}=${addressOf(port)}`);
   return {
     bindings: bindings(own),
     variables: {
-      ...publishedPortsVariable(env, Object.keys({ ...tcp, ...shared, ...unshareable })),
+      ...publishedPortsVariable(env, Object.keys({ ...tcp, ...shared, ...unshared })),
       ...(held.length > 0 && { ROLLCALL_HELD_PORTS: heldPorts.join(',') }),
     },
     labels:

@@ -13,7 +13,7 @@ import type { LogConfig } from './log-config.ts';
  */
 export function containerOptions(cluster: string, container: DesiredContainer, defaults: ContainerDefaults) {
   const { spec, oneOff } = container;
-  const options = createOptions(cluster, container, defaults);
+  const options = createOptions(cluster, container, defaults, true);
   if (!oneOff) return options;
   const { command, attachment } = oneOff;
   const words = [...appEntrypoint(spec, defaults.image), ...command];

@@ -29,10 +29,15 @@ import { firstEndpoint } from './service-names.ts';
  *
  * @throws CliError `IMAGE_UNFIT`
  */
-export function createOptions(cluster: string, container: DesiredContainer, defaults: ContainerDefaults) {
+export function createOptions(
+  cluster: string,
+  container: DesiredContainer,
+  defaults: ContainerDefaults,
+  canBind = false,
+) {
   const { node, spec } = container;
   const { env, published } = spec;
-  const ports = portOptions(cluster, container, defaults.image);
+  const ports = portOptions(cluster, container, defaults.image, canBind);
   const volumes = [
     ...Object.values({ ...spec.volumes, ...container.inheritedVolumes }),
     ...certificateMounts(cluster, published),

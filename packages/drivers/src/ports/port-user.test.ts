@@ -76,3 +76,21 @@ describe('who holds a port', () => {
     expect(await portUser({ isLocal: false }, [], 'rollcall')('127.0.0.1', port)).toBeUndefined();
   });
 });
+
+it("the dashboard's port of another app stays taken while its balancer is stopped", async () => {
+  const spec = {
+    image: 'ha',
+    env: {},
+    published: { bind: '10.0.0.1', http: 80, stats: 1936, statsBind: '127.0.0.1' },
+  };
+  const labels = {
+    ...containerLabels('blue', { node: 'ha', role: 'balancer', spec }),
+    'rollcall.held-ports': '10.0.0.1:80',
+  };
+  const userOf = portUser(
+    { isLocal: false },
+    [engineContainer('blue-ha', { labels, state: 'exited' })],
+    'green',
+  );
+  expect(await userOf('127.0.0.1', 1936)).toBe('the app "blue"');
+});

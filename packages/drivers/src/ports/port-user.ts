@@ -8,9 +8,11 @@ import {
   clusterContainers,
   type Engine,
   type EngineContainer,
+  HELD_PORTS_LABEL,
+  hostPorts,
   type Published,
-  portsOf,
   shareablePorts,
+  specInLabels,
 } from '@rollcall/deploy';
 import type { PortUser } from './balancer-ports.ts';
 
@@ -29,9 +31,10 @@ export function portUser(
   releaseMs = RELEASE_MS,
 ): PortUser {
   return async (address, port) => {
-    const user = all.find(({ published }) =>
-      published.some((each) => each.port === port && addressesOverlap(each.bind, address)),
-    );
+    const user =
+      all.find(({ published }) =>
+        published.some((each) => each.port === port && addressesOverlap(each.bind, address)),
+      ) ?? all.find((each) => each.labels[CLUSTER_LABEL] !== cluster && hasDashboardAt(each, address, port));
     const app = user?.labels[CLUSTER_LABEL];
     if (app === cluster) return undefined;
     if (user) return app ? `the app "${app}"` : `the container ${user.name}`;
@@ -54,9 +57,16 @@ export function balancerPortUser(
   return async (address, port) => (shareable.includes(port) ? undefined : await userOf(address, port));
 }
 
+/** A first balancer that is stopped, or is being replaced, could not start without that port. */
+function hasDashboardAt({ labels }: EngineContainer, address: string, port: number): boolean {
+  const published = HELD_PORTS_LABEL in labels ? specInLabels(labels)?.published : undefined;
+  return published?.stats === port && holds(published, address, port);
+}
+
 function holds(published: Published | undefined, address: string, port: number): boolean {
   return (
-    published !== undefined && addressesOverlap(published.bind, address) && portsOf(published).includes(port)
+    published !== undefined &&
+    hostPorts(published).some((each) => each.port === port && addressesOverlap(each.address, address))
   );
 }
 
