@@ -1,4 +1,5 @@
 /** For Rollcall's own packages. These names may change in any version. */
 
 export { type CustomEngine, withDefaults } from './docker/custom-engine.ts';
+export { LocalCache } from './images/local-cache.ts';
 export { mountedRuntime } from './images/wrap/node-image.ts';

@@ -21,6 +21,7 @@ export default async function setUp() {
   // Keep the name short, because socket paths are limited to 107 bytes.
   const directory = await mkdtemp(join(tmpdir(), own));
   process.env['TMPDIR'] = directory;
+  process.env['XDG_CACHE_HOME'] = directory;
   return async () => await rm(directory, { recursive: true, force: true });
 }
 

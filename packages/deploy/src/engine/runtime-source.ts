@@ -25,9 +25,9 @@ export async function findRuntimeSource(
     return undefined;
   };
   const named = await firstOf([...(preferred ? [preferred] : []), RUNTIME_SOURCE]);
-  if (named) return named;
+  if (named || cluster === undefined) return named;
   // A prune may have removed the name, or another app may have installed an earlier version.
-  const own = clusterContainers(cluster ?? '', await engine.containers());
+  const own = clusterContainers(cluster, await engine.containers());
   return await firstOf(
     new Set(
       own.flatMap(({ role, imageId, spec }) => (role === 'balancer' ? imageId : (spec?.runtime ?? []))),

@@ -102,6 +102,10 @@ export class Compose {
     return new Compose(this.#program, this.#files, this.#signal, this.#directory, variables);
   }
 
+  withSignal(signal: AbortSignal): Compose {
+    return new Compose(this.#program, this.#files, signal, this.#directory, this.#variables);
+  }
+
   /**
    * Runs one of its commands.
    *

@@ -2,7 +2,7 @@ import type { ImageConfig } from '@rollcall/deploy';
 import { type Docker, entriesOf, statusOf } from '@rollcall/docker';
 import type Dockerode from 'dockerode';
 import type { LogConfig } from './log-config.ts';
-import { withUnstartedContainer } from './unstarted-container.ts';
+import { withUnstartedContainer } from './temporary-container.ts';
 
 /** Each file in it lists directories, one per line: see images/runtime/build/init.c. */
 const WRITES = '/opt/rollcall/writes';

@@ -9,8 +9,8 @@ import { eachEntry } from './archive-entries.ts';
 import { callApi } from './call-api.ts';
 import { engineError } from './engine-error.ts';
 import { statPath } from './path-stat.ts';
-import type { WithImage } from './unstarted-container.ts';
-import { ignoreMissing, withUnstartedContainer } from './unstarted-container.ts';
+import type { WithImage } from './temporary-container.ts';
+import { ignoreMissing, withUnstartedContainer } from './temporary-container.ts';
 
 const MOUNT_POINT = '/rollcall-files';
 const [ADDED, DELETED] = [1, 2];

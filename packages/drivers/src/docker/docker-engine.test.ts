@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { dockerAt } from '@rollcall/docker';
-import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { DockerEngine } from './docker-engine.ts';
 
 /** These are the responses of Podman 4.3.1, reduced to the fields that are read. */
@@ -89,6 +89,33 @@ describe('requests that the engine saves', () => {
     expect(await engine.imageVariables('app')).toEqual({ V: '2' });
     image = undefined;
     expect(await engine.imageId('sha256:1')).toBeUndefined();
+  });
+
+  it("reuses a lookup of the runtime's image until it changes an image, or 2 s have passed", async () => {
+    vi.useFakeTimers({ toFake: ['performance'] });
+    onTestFinished(() => void vi.useRealTimers());
+    let lookups = 0;
+    const { engine } = await engineWith(({ pathname }) =>
+      pathname.endsWith('json') ? { Id: `${++lookups}` } : [],
+    );
+    const lookUp = () => engine.imageId('rollcall/haproxy');
+    expect([await lookUp(), await lookUp()]).toEqual(['1', '1']);
+    await engine.removeImage('other');
+    expect(await lookUp()).toBe('2');
+    vi.advanceTimersByTime(2_000);
+    expect(await lookUp()).toBe('3');
+  });
+
+  it('inspects the layers of each image once, and omits an image that is gone', async () => {
+    let listed = [{ Id: 'a' }, { Id: 'b' }];
+    const { engine, requests } = await engineWith(({ pathname }) =>
+      pathname === '/images/json' ? listed : { RootFS: { Layers: [pathname.split('/')[2]] } },
+    );
+    await engine.imageLayers();
+    listed = [{ Id: 'b' }, { Id: 'c' }];
+    const [layers] = await Promise.all([engine.imageLayers(), engine.images()]);
+    expect(layers.sort()).toEqual([['b'], ['c']]);
+    expect(requests.slice(3)).toEqual(['GET /images/json', 'GET /images/c/json']);
   });
 
   it.each([

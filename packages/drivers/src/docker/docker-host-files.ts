@@ -18,7 +18,7 @@ import { eachEntry } from './archive-entries.ts';
 import { engineError } from './engine-error.ts';
 import { statPath } from './path-stat.ts';
 import { COPY_CONTENT, volumeDirectory } from './subpaths.ts';
-import { ignoreMissing, type WithImage, withUnstartedContainer } from './unstarted-container.ts';
+import { ignoreMissing, type WithImage, withUnstartedContainer } from './temporary-container.ts';
 
 const MOUNT_POINT = '/rollcall-files';
 const CONTENT = `${MOUNT_POINT}/${COPY_CONTENT}`;

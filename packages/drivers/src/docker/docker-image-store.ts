@@ -24,9 +24,8 @@ import {
   statusOf,
   versionOf,
 } from '@rollcall/docker';
-import { callApi } from './call-api.ts';
 import { createOptions } from './create-options.ts';
-import { buildFrom, containerHasScandir, hasScandir, listLayers } from './docker-images.ts';
+import { buildFrom, containerHasScandir, hasScandir } from './docker-images.ts';
 import { engineError } from './engine-error.ts';
 import {
   contentDigest,
@@ -35,6 +34,7 @@ import {
   type InspectedImage,
 } from './image-content.ts';
 import { findOrigin } from './image-origin.ts';
+import { ImageReader } from './image-reader.ts';
 import { hasRuntime } from './image-runtime.ts';
 import { originalConfig } from './mounted-runtime.ts';
 import { recoverImage } from './recover-image.ts';
@@ -52,12 +52,12 @@ export class DockerImageStore implements ImageStore {
   readonly #substitutes = new Map<string, Promise<string>>();
   /** Keyed by image ID, which is a digest of the configuration. An entry does not prove that the image still exists. */
   readonly #configs = new Map<string, InspectedImage['Config']>();
-  /** Inspections that begin together share a request. The containerd store adds up an image's size for each. */
-  readonly #unsent = new Map<string, Promise<InspectedImage>>();
+  readonly #reader: ImageReader;
 
   constructor(docker: Docker, host: string) {
     this.docker = docker;
     this.host = host;
+    this.#reader = new ImageReader(docker);
   }
 
   async imageId(name: string): Promise<string | undefined> {
@@ -154,33 +154,46 @@ export class DockerImageStore implements ImageStore {
   }
 
   async imageLayers(): Promise<string[][]> {
-    return await this.ask('inspect its images', listLayers(this.docker));
+    return await this.ask('inspect its images', this.#reader.layers(this.host));
   }
 
   async tagImage(image: string, name: string): Promise<void> {
-    await this.ask(`tag the image ${name}`, this.docker.getImage(image).tag(splitName(name)));
+    await this.ask(
+      `tag the image ${name}`,
+      this.#reader.changing(this.docker.getImage(image).tag(splitName(name))),
+    );
   }
 
   async removeImage(name: string): Promise<void> {
-    await this.ask(`remove the image ${name}`, this.docker.getImage(name).remove(), [404]);
+    await this.ask(
+      `remove the image ${name}`,
+      this.#reader.changing(this.docker.getImage(name).remove()),
+      [404],
+    );
   }
 
   async removeUnusedImage(name: string): Promise<void> {
-    await this.ask(`remove the image ${name}`, this.docker.getImage(name).remove(), [404, 409]);
+    await this.ask(
+      `remove the image ${name}`,
+      this.#reader.changing(this.docker.getImage(name).remove()),
+      [404, 409],
+    );
   }
 
   async buildCarried(directory: string, image: string, onStep: (line: string) => void): Promise<void> {
     const { buildCarried, ImageError } = await import('@rollcall/images');
     const engine = { docker: this.docker, host: this.host };
-    await buildCarried(engine, directory, image, { progress: onStep }).catch((error: unknown) => {
-      if (!(error instanceof ImageError)) throw engineError(this.host, `build the image ${image}`, error);
-      const [problem = '', ...output] = error.message.split('\n');
-      throw new CliError('BUILD_FAILED', problem.replace(/[.:]$/, ''), { advice: output, cause: error });
-    });
+    await this.#reader
+      .changing(buildCarried(engine, directory, image, { progress: onStep }))
+      .catch((error: unknown) => {
+        if (!(error instanceof ImageError)) throw engineError(this.host, `build the image ${image}`, error);
+        const [problem = '', ...output] = error.message.split('\n');
+        throw new CliError('BUILD_FAILED', problem.replace(/[.:]$/, ''), { advice: output, cause: error });
+      });
   }
 
   async images(): Promise<ListedImage[]> {
-    const all = await this.ask('list its images', this.docker.listImages());
+    const all = await this.ask('list its images', this.#reader.list());
     return all.map(({ Id, RepoTags, RepoDigests, Labels, Created }) => ({
       id: Id,
       names: (RepoTags ?? []).filter((name) => !name.startsWith(NO_NAME)),
@@ -199,7 +212,10 @@ export class DockerImageStore implements ImageStore {
   }
 
   async buildImage(tag: string, recipe: Recipe, labels: Readonly<Record<string, string>>): Promise<string> {
-    return await this.ask(`build the image ${tag}`, buildFrom(this.docker, tag, recipe, labels));
+    return await this.ask(
+      `build the image ${tag}`,
+      this.#reader.changing(buildFrom(this.docker, tag, recipe, labels)),
+    );
   }
 
   /** The reference that a new container of a cluster is created from. It keeps the image, as `keepImage` describes. */
@@ -277,17 +293,15 @@ export class DockerImageStore implements ImageStore {
     call: Promise<NodeJS.ReadableStream>,
     onEvent?: (event: ProgressEvent) => void,
   ) {
-    const problem = await this.ask(what, progressError(this.docker, await this.ask(what, call), onEvent));
+    const problem = await this.ask(
+      what,
+      this.#reader.changing(progressError(this.docker, await this.ask(what, call), onEvent)),
+    );
     if (problem !== undefined) throw engineError(this.host, what, new Error(problem));
   }
 
   async #image(name: string): Promise<InspectedImage | undefined> {
-    const inspected =
-      this.#unsent.get(name) ??
-      callApi<InspectedImage>(this.docker, 'GET', `/images/${name}/json`, { manifests: true });
-    this.#unsent.set(name, inspected);
-    process.nextTick(() => this.#unsent.delete(name));
-    const found = await this.ask(`inspect the image ${name}`, inspected, [404]);
+    const found = await this.ask(`inspect the image ${name}`, this.#reader.inspect(name), [404]);
     if (found) this.#configs.set(found.Id, found.Config);
     return found;
   }

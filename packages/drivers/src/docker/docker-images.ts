@@ -11,15 +11,12 @@ import {
 } from '@rollcall/docker';
 import { ORIGINAL_TAG } from '../images/wrap/wrap-recipe.ts';
 import { pruneWrapCache } from './build-cache.ts';
-import { withUnstartedContainer } from './unstarted-container.ts';
+import { withUnstartedContainer } from './temporary-container.ts';
 
 /** The containerd store compresses each new layer. At the default level, that is most of a wrap's time. */
 const FAST_EXPORT = {
   outputs: JSON.stringify([{ Type: 'moby', Attrs: { compression: 'gzip', 'compression-level': '1' } }]),
 };
-
-/** Over SSH, this many sessions are open anyway. */
-const CONCURRENT_INSPECTIONS = 6;
 
 /**
  * Builds an image from a recipe.
@@ -90,22 +87,4 @@ export async function containerHasScandir(container: Container): Promise<boolean
     if (statusOf(error) === 404) return false;
     throw error;
   }
-}
-
-/** Implements `ImageStore.imageLayers`. */
-export async function listLayers(docker: Docker): Promise<string[][]> {
-  const queue = await docker.listImages();
-  const layers: string[][] = [];
-  const inspectQueued = async () => {
-    for (let image = queue.pop(); image; image = queue.pop()) {
-      try {
-        layers.push((await docker.getImage(image.Id).inspect()).RootFS.Layers ?? []);
-      } catch (error) {
-        // An image that was just removed, or is damaged, has nothing to reuse.
-        if (statusOf(error) === undefined) throw error;
-      }
-    }
-  };
-  await Promise.all(Array.from({ length: CONCURRENT_INSPECTIONS }, inspectQueued));
-  return layers;
 }

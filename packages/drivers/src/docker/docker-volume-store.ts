@@ -9,7 +9,7 @@ import {
 import { archiveOf, type Container, type Docker, entriesOf, statusOf } from '@rollcall/docker';
 import type Dockerode from 'dockerode';
 import { engineError } from './engine-error.ts';
-import { ignoreMissing, type WithImage, withUnstartedContainer } from './unstarted-container.ts';
+import { ignoreMissing, type WithImage, withUnstartedContainer } from './temporary-container.ts';
 
 const MOUNT_POINT = '/rollcall-volume';
 /** Marks temporary containers. Its value is the name of the volume. */

@@ -1,6 +1,5 @@
-import { TEMPORARY_LABEL } from '@rollcall/deploy';
 import type { Docker } from '@rollcall/docker';
-import type Dockerode from 'dockerode';
+import { runToCompletion } from './temporary-container.ts';
 
 const BUSYBOX = '/opt/rollcall/bin/busybox';
 
@@ -21,25 +20,4 @@ export async function runInHostNetwork(
     // An engine with userns-remap rejects the host's network without `UsernsMode`.
     HostConfig: { NetworkMode: 'host', UsernsMode: 'host', CapDrop: ['ALL'] },
   });
-}
-
-/** Runs a temporary container, and removes it. */
-export async function runToCompletion(
-  docker: Docker,
-  options: Dockerode.ContainerCreateOptions,
-): Promise<{ exitCode: number; output: string }> {
-  const container = await docker.createContainer({
-    ...options,
-    Labels: { [TEMPORARY_LABEL]: 'true' },
-    // With a terminal, the log has no frames.
-    Tty: true,
-    HostConfig: { ...options.HostConfig, LogConfig: { Type: 'json-file', Config: {} } },
-  });
-  try {
-    await container.start();
-    const { StatusCode: exitCode } = await container.wait();
-    return { exitCode, output: String(await container.logs({ stdout: true })) };
-  } finally {
-    await container.remove({ force: true, v: true });
-  }
 }

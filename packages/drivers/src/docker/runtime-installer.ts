@@ -1,6 +1,5 @@
 import { type ArchiveFiles, archiveOf, type Docker, statusOf } from '@rollcall/docker';
 import { INIT } from '../images/node-config.ts';
-import { runToCompletion } from './host-script.ts';
 import {
   ORIGINAL_LABEL,
   originalConfig,
@@ -9,7 +8,7 @@ import {
   startFiles,
 } from './mounted-runtime.ts';
 import { statPath } from './path-stat.ts';
-import { withUnstartedContainer } from './unstarted-container.ts';
+import { runToCompletion, withUnstartedContainer } from './temporary-container.ts';
 
 const AS_ROOT = { User: '0:0', NetworkDisabled: true };
 /** The shell's exit code. */

@@ -1,6 +1,6 @@
 import { type Docker, entriesOf } from '@rollcall/docker';
 import { statPath } from './path-stat.ts';
-import { withUnstartedContainer } from './unstarted-container.ts';
+import { withUnstartedContainer } from './temporary-container.ts';
 
 const SHELL = '/bin/sh';
 /** The offset and the values of `e_machine` in elf(5). */

@@ -53,9 +53,11 @@ export async function otherBuilds(
   const images = new Map(live.map((each) => [keyOf(each), each.imageId]));
   const reading = [...images].map(async ([key, id]): Promise<OtherBuild[]> => {
     const nodes = live.filter((each) => keyOf(each) === key);
+    const source = nodes[0]?.spec?.runtime;
+    const mayBeWrapped = !source && nodes[0]?.role !== 'balancer';
     const [build, mayBeForeign] = await Promise.all([
       readStamp(nodes, engine),
-      mayHaveForeignRuntime(engine, id),
+      mayBeWrapped && mayHaveForeignRuntime(engine, id),
     ]);
     if (!build) return [{ nodes, build, isNewer: false }];
     const name = ownName(build.image) ?? '';
@@ -64,11 +66,10 @@ export async function otherBuilds(
     if (isCurrent(build, wanted) && !mayBeForeign) return [];
     // Only labels have the commit's date, because a new commit alone must not change an image's files.
     const labeled = await Promise.all(
-      [id, `rollcall/${name}:latest`].map((each) => engine.finishedImage(each)),
+      (source ? [source] : [id, `rollcall/${name}:latest`]).map((each) => engine.finishedImage(each)),
     );
-    const source = nodes[0]?.spec?.runtime;
     const dated = source
-      ? buildOf('haproxy', await engine.finishedImage(source))
+      ? buildOf('haproxy', labeled[0])
       : labeled.map((image) => buildOf(name, image)).find((each) => each?.sources === build.sources);
     return [{ nodes, build, isNewer: isNewer({ ...build, committedAt: dated?.committedAt }, wanted) }];
   });

@@ -10,15 +10,15 @@ import type { SavedImage } from '@rollcall/docker';
  *
  * @throws CliError `ENGINE_ABSENT`, `ENGINE_FAILED`, `FILE_UNFIT`
  */
-export async function withSavedImage(
+export async function withSavedImage<T>(
   {
     from,
     id,
     signal,
   }: { readonly from: Engine; readonly id: string; readonly signal: AbortSignal | undefined },
-  use: (image: SavedImage, directory: string) => Promise<void>,
-): Promise<void> {
-  await withDirectory(async (directory) => use(await unpack(from, id, directory, signal), directory));
+  use: (image: SavedImage, directory: string) => Promise<T>,
+): Promise<T> {
+  return await withDirectory(async (directory) => use(await unpack(from, id, directory, signal), directory));
 }
 
 /** @throws CliError `FILE_UNFIT` */

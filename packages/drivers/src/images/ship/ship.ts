@@ -1,12 +1,16 @@
 /** Copies an image from one engine to another without a registry. */
 
 import { createHash } from 'node:crypto';
-import { CliError, type Engine, shortName } from '@rollcall/deploy';
+import { CliError, type Engine, type ListedImage, shortName } from '@rollcall/deploy';
 import type { Docker, SavedImage } from '@rollcall/docker';
-import { readLayerSizes, writeLayerSizes } from './layer-sizes.ts';
+import * as v from 'valibot';
+import { LocalCache } from '../local-cache.ts';
 import { countSharedLayers, type Part, planParts } from './plan.ts';
 import { withDirectory, withSavedImage } from './saved-image.ts';
 import { Upload, type UploadHost } from './upload.ts';
+
+/** The sizes of the layers that were last sent for an image, by digest. */
+const layerSizes = new LocalCache('layer-sizes', v.record(v.string(), v.pipe(v.number(), v.safeInteger())));
 
 export interface Shipment {
   readonly from: Engine & { readonly docker?: Docker };
@@ -31,11 +35,16 @@ export async function shipImage(shipment: Shipment, host: UploadHost): Promise<v
   const { from, to, id, title } = shipment;
   host.progress.waiting(`the transfer of ${title}`);
   const listing = to.imageLayers();
+  const present = Promise.all([listing, to.images()]);
   // A failure is reported once the image is saved.
-  listing.catch(() => undefined);
+  present.catch(() => undefined);
   const send = async (image: SavedImage) => {
-    const isSent = await sendMissing(image, await listing, shipment, host);
-    if (isSent && shipment.isBuild) await writeLayerSizes(title, image);
+    const isSent = await sendMissing(image, await present, shipment, host);
+    if (isSent && shipment.isBuild)
+      await layerSizes.write(
+        title,
+        Object.fromEntries(image.layers.map(({ digest, size }) => [digest, size])),
+      );
     return isSent;
   };
   const sendUpperLayers = async (directory: string) => {
@@ -63,14 +72,14 @@ async function upperLayers(
   if (isDockerDesktop || isRootless) return undefined;
   const { readUpperLayers } = await import('@rollcall/docker/internal');
   const countSkipped = async (layers: readonly string[]) => countSharedLayers(layers, await listing);
-  const request = { id, directory, countSkipped, knownSizes: await readLayerSizes(title), signal };
+  const request = { id, directory, countSkipped, knownSizes: (await layerSizes.read(title)) ?? {}, signal };
   return await readUpperLayers(from.docker, request).catch(() => void signal?.throwIfAborted());
 }
 
 /** @returns false if the target needs a layer that has no file */
 async function sendMissing(
   image: SavedImage,
-  present: readonly string[][],
+  [present, listed]: readonly [layers: readonly string[][], images: readonly ListedImage[]],
   { to, name, title }: Shipment,
   host: UploadHost,
 ): Promise<boolean> {
@@ -85,17 +94,19 @@ async function sendMissing(
   );
   const upload = new Upload(to, title, layers.slice(shared), host);
   const repository = `rollcall-partial/${shortHash(title)}`;
+  // These are what interrupted transfers have left.
+  const partials = new Set(
+    listed.flatMap(({ names }) => names.map(shortName)).filter((each) => each.startsWith(`${repository}:`)),
+  );
   let loaded = '';
   for (const part of parts) {
     const sent = await sendPart(image, part, repository, upload, to);
     if (sent === undefined) return false;
     loaded = sent;
+    partials.add(sent);
   }
-  const [listed] = await Promise.all([to.images(), to.tagImage(loaded, name)]);
-  // This includes what interrupted transfers of earlier versions have left.
-  for (const partial of listed.flatMap(({ names }) => names)) {
-    if (shortName(partial).startsWith(`${repository}:`)) await to.removeUnusedImage(partial);
-  }
+  await to.tagImage(loaded, name);
+  for (const partial of partials) await to.removeUnusedImage(partial);
   upload.finish(layers.length);
   return true;
 }

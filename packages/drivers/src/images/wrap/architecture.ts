@@ -12,7 +12,7 @@ export function architectureWarning(
   const consequence = 'Without emulation, it fails with "exec format error".';
   if (runtime.architecture !== engine) {
     return (
-      `rollcall/runtime is built for ${runtime.architecture}, but the engine runs on ${engine}. ${consequence} ` +
+      `the Rollcall runtime is built for ${runtime.architecture}, but the engine runs on ${engine}. ${consequence} ` +
       `Load Rollcall's images for ${engine}, or remove them so that they are built again.`
     );
   }

@@ -3,7 +3,7 @@ import { entriesOf, statusOf } from '@rollcall/docker';
 import { settings } from '@rollcall/handler';
 import type { DockerEngine } from '../../docker/docker-engine.ts';
 import { engineError } from '../../docker/engine-error.ts';
-import { withUnstartedContainer } from '../../docker/unstarted-container.ts';
+import { withUnstartedContainer } from '../../docker/temporary-container.ts';
 import { CONTROL_LABEL } from '../model.ts';
 
 const HANDLER_DIRECTORY = '/opt/rollcall/node_modules/@rollcall/handler';

@@ -20,6 +20,27 @@ export async function withUnstartedContainer<T>(
   }
 }
 
+/** Runs a temporary container, and removes it. */
+export async function runToCompletion(
+  docker: Docker,
+  options: Dockerode.ContainerCreateOptions,
+): Promise<{ exitCode: number; output: string }> {
+  const container = await docker.createContainer({
+    ...options,
+    Labels: { [TEMPORARY_LABEL]: 'true' },
+    // With a terminal, the log has no frames.
+    Tty: true,
+    HostConfig: { ...options.HostConfig, LogConfig: { Type: 'json-file', Config: {} } },
+  });
+  try {
+    await container.start();
+    const { StatusCode: exitCode } = await container.wait();
+    return { exitCode, output: String(await container.logs({ stdout: true })) };
+  } finally {
+    await container.remove({ force: true, v: true });
+  }
+}
+
 export type WithImage = <T>(create: (image: string) => Promise<T>) => Promise<T>;
 
 export function ignoreMissing(error: unknown): undefined {
