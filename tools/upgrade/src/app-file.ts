@@ -8,7 +8,8 @@ import type { Release } from './release.ts';
 import { REPEATABLE, type RunOptions } from './run.ts';
 
 /** The demo app without the runtime, which the CLI has to provide. */
-const dockerfile = (base: string, version: number) => `FROM ${base}
+const dockerfile = (name: string, base: string, version: number) => `FROM ${base}
+LABEL app=${name}
 COPY --from=rollcall/webapp /opt/rollcall/demo/ /demo/
 RUN echo '{ "type": "module", "version": "${version}" }' > /demo/package.json
 EXPOSE 3000
@@ -36,7 +37,7 @@ secrets: { token: { file: ./token } }
 
 /**
  * Deploys two versions of an app with the earlier release. Under load, the new CLI then upgrades the cluster, deploys a
- * third version, and rolls back to each of those that the earlier one recorded.
+ * third version, and after a prune rolls back to each of those that the earlier one recorded.
  */
 export async function appFileScenario(
   cluster: UpgradedCluster,
@@ -48,7 +49,7 @@ export async function appFileScenario(
   const change = (release: Release, command: string) =>
     cluster.run(release, [command, ...cluster.patience], progress);
   const deploy = async (release: Release, version: number) => {
-    await writeFile(join(cluster.directory, 'Dockerfile'), dockerfile(base, version));
+    await writeFile(join(cluster.directory, 'Dockerfile'), dockerfile(cluster.name, base, version));
     await writeFile(join(cluster.directory, 'compose.yaml'), composeFile(cluster, base, version));
     await writeFile(join(cluster.directory, 'token'), `${version}`);
     await change(release, 'deploy');
@@ -58,10 +59,17 @@ export async function appFileScenario(
 
   const urls = await cluster.urls(after, '127.0.0.1');
   const upgrade = () => change(after, 'upgrade').then(() => cluster.requireSourcesOf(after));
+  // The label spares the engine's other images.
+  const prune = () =>
+    stage.docker.pruneImages({ filters: { dangling: ['false'], label: [`app=${cluster.name}`] } });
   const steps = [
     { part: 'app file: the upgrade', version: 2, act: upgrade },
     { part: 'app file: a deploy', version: 3, act: () => deploy(after, 3) },
-    { part: 'app file: the first rollback', version: 2, act: () => change(after, 'rollback') },
+    {
+      part: 'app file: a prune and a rollback',
+      version: 2,
+      act: () => prune().then(() => change(after, 'rollback')),
+    },
     { part: 'app file: the second rollback', version: 1, act: () => change(after, 'rollback') },
   ];
   const accounts: Account[] = [];

@@ -14,7 +14,7 @@ const { from, only, rate, seconds } = await yargs(hideBin(process.argv))
   .scriptName('upgrade')
   .usage('$0\n\nUpgrades a cluster from an earlier release under load, and accounts for every request.')
   .options({
-    from: { type: 'string', default: 'e4f282e', describe: 'Commit of the earlier release' },
+    from: { type: 'string', default: '4df9074', describe: 'Commit of the earlier release' },
     only: { choices: ['up', 'app-file'] as const, describe: 'Run one scenario instead of both' },
     rate: { type: 'number', default: 30, describe: 'Requests per second to each of two services' },
     seconds: { type: 'number', default: 15, describe: 'How long nodes of both releases serve together' },
