@@ -14,8 +14,9 @@ import {
   request,
   SERVER_IMAGES,
   Stage,
+  until,
 } from '@rollcall/testkit';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { workspace } from './packed.ts';
 
 const ROLLCALL = join(workspace, 'packages', 'cli', 'bin', 'rollcall.js');
@@ -49,9 +50,14 @@ beforeAll(async () => {
 afterAll(() => stage?.close());
 
 const running = (label: string) => server.run('docker', 'ps', '--quiet', '--filter', `label=${label}`);
+const served = async () => (await request(`http://127.0.0.1:${server.container.port(PORT)}/`)).text();
 
 async function deploy(code: string, ...options: string[]): Promise<string> {
   await runner.run('docker', 'system', 'prune', '--all', '--force');
+  return await deployFrom(await stage.directory(), code, ...options);
+}
+
+async function deployFrom(cwd: string, code: string, ...options: string[]): Promise<string> {
   const services = {
     web: { build: '.', environment: AMPLE_TIME, 'x-rollcall': { route: '/' } },
     db: { build: { context: '.', dockerfile: 'db.Dockerfile' } },
@@ -67,11 +73,10 @@ async function deploy(code: string, ...options: string[]): Promise<string> {
       'x-rollcall': { host: server.address, http: PORT },
     }),
   };
-  const cwd = await stage.directory();
   for (const [name, content] of Object.entries(files)) await writeFile(join(cwd, name), content);
   const plugins = dirname(await dockerTool('docker-compose'));
   const tools = { DOCKER_CONFIG: dirname(plugins), PATH: [plugins, process.env['PATH']].join(delimiter) };
-  const env = { ...process.env, ...tools, DOCKER_HOST: runner.address };
+  const env = { ...process.env, ...tools, DOCKER_HOST: runner.address, XDG_CACHE_HOME: join(cwd, 'cache') };
   const line = [ROLLCALL, 'deploy', '--ready-limit', '600', '--watch', '0', ...options];
   const { stdout, stderr } = await promisify(execFile)(process.execPath, line, { cwd, env });
   return stderr + stdout;
@@ -92,7 +97,7 @@ it('builds and replaces nothing if the inputs are unchanged', async () => {
 it('sends only the changed code, and keeps a database that is built from the same context', async () => {
   const database = await running('rollcall.service=db');
   expect(await deploy('two')).toMatch(/sent shop-web: 1 of 4 layers, \d+ kB/);
-  expect((await request(`http://127.0.0.1:${server.container.port(PORT)}/`)).text()).toBe('two');
+  expect(await served()).toBe('two');
   expect(await running('rollcall.service=db')).toBe(database);
 });
 
@@ -110,4 +115,34 @@ it('builds and replaces nothing after the server was pruned', async () => {
 
 it('builds everything with --rebuild', async () => {
   expect((await deploy('two', '--rebuild', '--dry-run')).match(/send +shop-\w+/g)).toHaveLength(2);
+});
+
+describe('a runner that keeps its state builds before the server responds', () => {
+  let cwd: string;
+  beforeAll(async () => {
+    cwd = await stage.directory();
+    await deployFrom(cwd, 'kept');
+  });
+
+  async function deployLate(code: string, afterBuild: () => Promise<unknown>): Promise<string> {
+    const built = async () => (await runner.client.getImage('shop-web').inspect()).Id;
+    const before = await built();
+    await server.container.pause();
+    const building = until('the build', async () => (await built()) !== before).then(afterBuild);
+    const [output] = await Promise.all([
+      deployFrom(cwd, code),
+      building.finally(() => server.container.unpause()),
+    ]);
+    return output;
+  }
+
+  it('and deploys that build', async () => {
+    expect(await deployLate('early', async () => {})).toContain('COPY index.html');
+    expect(await served()).toBe('early');
+  });
+
+  it('and builds again if a file has changed since', async () => {
+    await deployLate('outdated', () => writeFile(join(cwd, 'index.html'), 'edited'));
+    expect(await served()).toBe('edited');
+  });
 });

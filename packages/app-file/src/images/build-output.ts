@@ -7,15 +7,17 @@ const INSTRUCTION = /^\[[^\]]*\d+\/\d+\] (?!FROM )/;
 /** What a RUN step prints follows the seconds since its start. */
 const PRINTED = /^\d+\.\d+ (.*)$/;
 
+export type BuildProgress = Pick<Progress, 'print' | 'waiting' | 'end'>;
+
 /** Shows the steps of a build that really run, with their output. A fully cached build shows nothing. */
 export class BuildOutput {
   /** The instructions of the build, cached or not; undefined unless the builder is BuildKit. */
   steps: string[] | undefined;
-  readonly #progress: Progress;
+  readonly #progress: BuildProgress;
   /** The steps that have been announced, but not shown, by number. */
   readonly #pending = new Map<string, string>();
 
-  constructor(progress: Progress) {
+  constructor(progress: BuildProgress) {
     this.#progress = progress;
   }
 

@@ -1,8 +1,10 @@
 /** Brings a finished build to the cluster's engine. */
+
 import { CliError, type Engine, namesRegistry, releaseName, withTag } from '@rollcall/deploy';
 import { type ImageHost, shipImage, tryPull } from '@rollcall/drivers';
-import type { Build, BuildSite, BuiltImage } from './build.ts';
+import type { BuildSite, BuiltImage } from './build.ts';
 import type { PendingImage } from './pending-image.ts';
+import type { Build } from './run-build.ts';
 
 const LOGIN_ADVICE = 'Run `docker login` on this machine, or remove `image` to deploy without a registry.';
 

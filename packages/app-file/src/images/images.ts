@@ -1,12 +1,13 @@
 /** Builds the images of an app's services, and brings them to the cluster's engine. */
 
 import { type BuildRecord, type Engine, type FoundContainer, withTag } from '@rollcall/deploy';
-import { canRun, otherEngine, parseArchitecture } from '@rollcall/drivers';
+import { canRun, otherEngine } from '@rollcall/drivers';
 import type { ImageSource } from '../file/app.ts';
 import type { BuildSite } from './build.ts';
 import { type BuildHost, Builds } from './builds.ts';
 import { prepareNamedImage } from './named-image.ts';
 import type { PendingImage, PreparedImage } from './pending-image.ts';
+import { wantedImages } from './wanted.ts';
 
 export type { PreparedImage };
 
@@ -45,14 +46,8 @@ export async function prepareImages(
   const { name: cluster, engine, containers } = given;
   const [local, native] = await Promise.all([otherEngine(engine, session), engine.architecture()]);
   const site = { ...given, local };
-  const wanted = sources.map((source) => ({
-    ...source,
-    platform: source.platform || undefined,
-    image: source.image ?? `${cluster}-${source.service}`,
-    architecture: parseArchitecture(source.platform) ?? native,
-  }));
+  const { wanted, all } = wantedImages(sources, cluster, native);
   type Wanted = (typeof wanted)[number];
-  const all = wanted.flatMap((each) => (each.build ? [{ ...each, section: each.build }] : []));
   /** A service without `build` may name the image that another one builds. */
   const buildFor = ({ service, image }: Wanted) =>
     all.find((each) => each.service === service) ??

@@ -17,37 +17,35 @@ interface CacheSource {
 
 /**
  * @param build receives a value for `cache_from`, unless the builder has built the image before
- * @returns the `cache` for the new build's record
+ * @returns its result, with the `cache` for its record
  */
-export async function withLayerCache(
+export async function withLayerCache<Result extends object>(
   { image, last, builder, engine }: CacheSource,
   { progress, signal }: ImageHost,
-  build: (cache?: string) => Promise<void>,
-): Promise<string | undefined> {
+  build: (cache?: string) => Promise<Result>,
+): Promise<Result & { cache: string | undefined }> {
   let cache = last?.cache;
-  if (!last || (await hasBuilt(builder, image)) || !(await engine.isImageComplete(last.image))) {
-    await build();
-    return cache;
-  }
+  if (!last || (await hasBuilt(builder, image)) || !(await engine.isImageComplete(last.image)))
+    return { ...(await build()), cache };
   progress.waiting(`the download of ${image} as a build cache`);
   try {
-    await withSavedImage({ from: engine, id: last.image, signal }, async (saved, directory) => {
+    return await withSavedImage({ from: engine, id: last.image, signal }, async (saved, directory) => {
       const { config, kept } = completeInlineCache(saved.config, cache);
       cache = kept;
       const source = await asBuildCache({ ...saved, config }, directory);
       progress.note(`downloaded ${image} as a build cache`);
-      await build(source);
+      return { ...(await build(source)), cache };
     });
   } catch (error) {
     if (!(error instanceof CliError && ['ENGINE_FAILED', 'FILE_UNFIT'].includes(error.code))) throw error;
     progress.warn(`${image} is built without a cache, because ${error.message}`);
-    await build();
+    return { ...(await build()), cache };
   }
-  return cache;
 }
 
 /** The tag may be another for each commit. */
-async function hasBuilt(builder: Engine, image: string): Promise<boolean> {
+export async function hasBuilt(builder: Engine, image: string): Promise<boolean> {
+  if (await builder.imageId(image)) return true;
   return (await builder.images()).some(({ names }) =>
     names.map(repositoryName).includes(repositoryName(image)),
   );

@@ -23,6 +23,7 @@ import {
   withoutProductionKeys,
   withUsableBind,
 } from '@rollcall/app-file';
+import { HeadStart } from '@rollcall/app-file/internal';
 import {
   clientAddressWarnings,
   containersOf,
@@ -61,13 +62,40 @@ export async function deployFile(
   host: CommandHost,
   preview?: Preview,
 ): Promise<void> {
-  const { stdout, progress, directory = process.cwd() } = host;
-  const { app, document, contents } = await readApp(
+  const read = await readApp(
     project,
     options.cluster,
-    progress,
+    host.progress,
     preview && ((resolved) => withOwnNetworks(withoutProductionKeys(resolved))),
   );
+  const { name, cluster, services } = read.app;
+  const sources = services.map(({ source }) => source);
+  const headStart = cluster.host
+    ? new HeadStart(
+        sources,
+        { name, project, server: cluster.host, rebuilds: options.rebuild === true },
+        host,
+      )
+    : undefined;
+  try {
+    await deployApp({ ...read, project, preview, headStart }, options, host);
+  } finally {
+    await headStart?.close();
+  }
+}
+
+interface Deployment extends Awaited<ReturnType<typeof readApp>> {
+  readonly project: Project;
+  readonly preview: Preview | undefined;
+  readonly headStart: HeadStart | undefined;
+}
+
+async function deployApp(
+  { app, document, contents, project, preview, headStart }: Deployment,
+  options: FileDeployOptions,
+  host: CommandHost,
+): Promise<void> {
+  const { stdout, progress, directory = process.cwd() } = host;
   const checkout = await Checkout.read(project.directory);
   const provenance = await readProvenance(project, checkout);
   const location = { name: app.name, host: app.cluster.host || undefined, isFromFile: true };
@@ -115,7 +143,7 @@ export async function deployFile(
       isPreview: preview !== undefined,
     },
     // Even a dry run builds, and therefore needs the base images.
-    { ...host, deferredImages: undefined, beforeBuild },
+    { ...host, deferredImages: undefined, beforeBuild, headStart },
   ).finally(() => {
     clearTimeout(timer);
     return unlocking;
