@@ -1,4 +1,4 @@
-import type { Engine } from '@rollcall/deploy';
+import { CliError, type Engine } from '@rollcall/deploy';
 import { recordedProgress } from '@rollcall/deploy/testing';
 import { type Compose, parseArchitecture } from '@rollcall/drivers';
 import { describe, expect, it, vi } from 'vitest';
@@ -35,12 +35,14 @@ function fakeEngine(host: string, images: Record<string, string>, hasDigest = fa
 /** This machine has an earlier image of that name. */
 async function prepare(
   given: Partial<ImageSource>,
-  { onServer = {}, wasPulled = false, localArchitecture = 'amd64' } = {},
+  { onServer = {}, wasPulled = false, localArchitecture = 'amd64', failures = [] as string[] } = {},
 ) {
   const onLocal = { [given.image ?? IMAGE]: 'old', old: 'old', 'rollcall/debian:trixie': 'debian' };
   const [local, server] = [fakeEngine('local', onLocal, wasPulled), fakeEngine('server', onServer)];
   local.architecture = async () => localArchitecture;
   const build = vi.fn(async () => void Object.assign(onLocal, { [IMAGE]: 'new' }));
+  for (const advice of failures)
+    build.mockRejectedValueOnce(new CliError('BUILD_FAILED', 'the build failed', { advice }));
   const services = {
     parent: { build: { additional_contexts: { base: 'service:base' } } },
     base: { build: { dockerfile_inline: 'FROM rollcall/webapp:1.0' } },
@@ -168,4 +170,12 @@ it('never ships an image that is named by its digest', async () => {
   await expect(prepare({ image: 'postgres:16@sha256:1', pull: 'never' })).rejects.toMatchObject({
     code: 'IMAGE_ABSENT',
   });
+});
+
+it('repeats a build only if Docker has lost a snapshot, and only once', async () => {
+  const lost =
+    'failed to prepare extraction snapshot "extract-1": parent snapshot sha256:2f3a does not exist: not found';
+  expect((await prepare(BUILT, { failures: [lost] })).build).toHaveBeenCalledTimes(2);
+  for (const failures of [[lost, lost], ['exit code: 1']])
+    await expect(prepare(BUILT, { failures })).rejects.toThrow('the build failed');
 });

@@ -7,6 +7,9 @@ import { BuildOutput, type BuildProgress } from './build-output.ts';
 /** A cached build is over before this. */
 const QUIET_MS = 3000;
 
+/** The containerd store may collect the previous image's layers as its tag moves: https://github.com/moby/buildkit/issues/6521 */
+const LOST_SNAPSHOT = /failed to prepare extraction snapshot .* parent snapshot \S+ does not exist/;
+
 export interface Build extends ServiceBuild {
   /** The name that Compose gives to the image. */
   readonly image: string;
@@ -67,7 +70,14 @@ export async function runBuild(
   const timer = setInterval(() => progress.waiting(`the build of ${service}`), QUIET_MS);
   try {
     const target = { project: name, engine: builder.variables, platform, options, override };
-    await compose.build(service, target, (line) => output.add(line));
+    const build = () => compose.build(service, target, (line) => output.add(line));
+    await build().catch((error: unknown) => {
+      if (!(error instanceof CliError && LOST_SNAPSHOT.test(error.advice.join('\n')))) throw error;
+      progress.print(
+        `  building ${service} again, because Docker has deleted a layer that it was unpacking\n`,
+      );
+      return build();
+    });
   } finally {
     clearInterval(timer);
     progress.end();
