@@ -6,6 +6,7 @@ import { EXTENSION, engineHost, extensionOf } from './file/extension.ts';
 import { issueProblems } from './file/problems.ts';
 import { Project, type ProjectSession } from './file/project.ts';
 import { boolean, mappingAt } from './file/values.ts';
+import { parseWritten } from './file/yaml.ts';
 import { placementProject } from './preview/env-file.ts';
 import type { Selection } from './source/find-files.ts';
 
@@ -96,6 +97,7 @@ async function locateApp(
 
 /** Another machine may lack the variables and env files that only the services need. */
 async function readIdentity(project: Project): Promise<Identity> {
+  await requireIdentityVariables(project);
   try {
     return identityOf((await project.read()).document);
   } catch (error) {
@@ -103,6 +105,16 @@ async function readIdentity(project: Project): Promise<Identity> {
     const identity = identityOf(written.document);
     return await project.interpolate(identity, isClusterName(identity.name) ? identity.name : undefined);
   }
+}
+
+/** Without its env file, a default such as `${SERVER:-}` would select another cluster. */
+async function requireIdentityVariables(project: Project): Promise<void> {
+  if (!project.unreadable) return;
+  const written = project.files.map(({ text }) => identityOf(parseWritten(text)));
+  const last = (['name', 'host'] as const).map((key) => written.findLast((each) => each[key])?.[key]);
+  const names = [...new Set(last.join(' ').match(/(?<=\$\{?)\w+/g))];
+  if (names.length > 0 && Object.keys(await project.variables(names)).length < names.length)
+    throw project.unreadable.withAdvice(`To find the app without that file, set ${names.join(', ')}.`);
 }
 
 function identityOf(document: unknown): Identity {

@@ -3,6 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { parseEnvFile } from '@rollcall/app-file';
+import { EnvEntries } from '@rollcall/app-file/internal';
 import { dockerTool, Stage } from '@rollcall/testkit';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -57,4 +58,16 @@ it("a value in an env file is the same as Compose's, or has a warning", async ()
   expect(Object.keys(variables).sort()).toEqual(Object.keys(expected).sort());
   expect(clear.filter(({ name }) => variables[name] !== expected[name])).toEqual([]);
   expect(clear.length).toBeGreaterThan(definitions.length / 2);
+});
+
+it('`rollcall secrets` accepts the syntax of Compose, which reads its values literally', async () => {
+  const clear = definitions.filter(({ text }) => !/\$H\w/.test(text));
+  expect(EnvEntries.parse(clear.map(({ text }) => text).join(''), 'app.env').names).toEqual(
+    clear.map(({ name }) => name),
+  );
+  const values = fc
+    .sample(text(...BACKSLASHES, ...'\\"\'\n\r$'), { numRuns: 2_000 })
+    .map((each, index) => [`V${index}`, each] as const);
+  const written = values.map(([name, each]) => new EnvEntries().with(name, each).text).join('');
+  expect(await readByCompose(written)).toEqual(Object.fromEntries(values));
 });

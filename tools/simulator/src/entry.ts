@@ -48,6 +48,8 @@ function directoryOf(document: object): string {
     directory,
     files: [{ path: `${directory}/compose.yaml`, text }],
     envFiles: [],
+    envSources: [],
+    hidden: [],
     variables: async () => ({}),
     variant: async () => projects.get(directory) as Project,
     read: async (_, name) => ({ document: { ...document, ...(name && { name }) }, warnings: [] }),

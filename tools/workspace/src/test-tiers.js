@@ -24,6 +24,7 @@ export const SAFETY = testFiles({
     'recovery',
     'restore-tests',
     'routes-after-deploy',
+    'secrets',
     'unmounted-data',
   ],
   'tools/simulator': ['engine-contract'],

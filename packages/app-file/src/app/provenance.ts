@@ -29,3 +29,12 @@ export function deployer(gitName?: string): string {
   const name = process.env['GITHUB_ACTOR'] || process.env['GITLAB_USER_LOGIN'] || gitName;
   return name ? `${name.replaceAll(/\p{Cc}/gu, ' ')} (${user}@${host})` : `${user}@${host}`;
 }
+
+/** Relative to the root of the repository. */
+export function envFileNames({ envSources, directory }: Project, checkout: Checkout | undefined): string[] {
+  return envSources.map((path) => {
+    const inRepository = posix.join(checkout?.prefix ?? '', relative(directory, path));
+    // A pipeline may use another temporary file each time.
+    return inRepository.startsWith('../') ? 'a file outside the project' : inRepository;
+  });
+}

@@ -17,7 +17,8 @@ import type { Problem } from '../file/problems.ts';
 import type { Project } from '../file/project.ts';
 import { mappingAt } from '../file/values.ts';
 import { parseWritten } from '../file/yaml.ts';
-import { type ConfigMount, type DataMount, placeMounts } from '../mounts/place.ts';
+import { type DataMount, placeMounts } from '../mounts/place.ts';
+import type { ConfigMount } from '../mounts/sources.ts';
 import type { Checkout } from '../source/checkout.ts';
 import { portConflicts } from '../specs/balancers.ts';
 import { withSeccompProfiles } from '../specs/seccomp.ts';
@@ -92,6 +93,7 @@ async function compileWithFiles(
 
 /** Compose stops at the first required variable that is missing, so the error gets the names of all. */
 export async function readDocument(project: Project, name?: string): ReturnType<Project['read']> {
+  if (project.unreadable) throw project.unreadable;
   try {
     return await project.read([], name);
   } catch (error) {

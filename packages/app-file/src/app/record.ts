@@ -12,6 +12,7 @@ import {
 } from '@rollcall/deploy';
 import type { ImageHost } from '@rollcall/drivers';
 import { requireFitBalancers } from '../specs/balancers.ts';
+import { envFileNames } from './provenance.ts';
 import type { LoadedApp } from './read-app.ts';
 
 /** Records the deploy of an app file as a release, and returns to the current one if it fails. */
@@ -60,7 +61,7 @@ export function fileRecord(
 }
 
 /** Only `protect: false` lifts the protection, because an old checkout does not have the key. */
-function nextRecord({ app, checkout }: LoadedApp, stored: AppRecord): AppRecord {
+function nextRecord({ app, project, checkout }: LoadedApp, stored: AppRecord): AppRecord {
   // A shallow clone does not know the roots.
   const isKnown = checkout?.isShallow && checkout.repository.location === stored.repository?.location;
   const repository = checkout && !isKnown ? checkout.repository : stored.repository;
@@ -71,6 +72,7 @@ function nextRecord({ app, checkout }: LoadedApp, stored: AppRecord): AppRecord 
   );
   return {
     isProtected: app.cluster.protect ?? stored.isProtected,
+    envFiles: envFileNames(project, checkout),
     ...(repository && { repository }),
     ...(left.length > 0 && { left }),
   };

@@ -6,15 +6,15 @@ import type { Build } from '../file/compose-services.ts';
 import { type DockerfileFacts, parseDockerfile } from './dockerfile.ts';
 import { Dockerignore, PathPattern } from './dockerignore.ts';
 
-const ENV_FILE = '.env';
+export const PRODUCTION_ENV_FILES = ['.env.production', '.env.prod'];
 
 export interface BuildFacts extends DockerfileFacts {
   readonly context: string;
   readonly dockerignore: string;
   /** Its path, even if it does not exist. */
   readonly ignoreFile: string;
-  /** The path of a `.env` file that the build would copy into the image. */
-  readonly leakedEnvFile: string | undefined;
+  /** The paths of the env files that the build would copy into the image. */
+  readonly leakedEnvFiles: readonly string[];
 }
 
 /** Returns undefined if the Dockerfile cannot be read, as for a remote context. Compose reports that when it builds. */
@@ -27,19 +27,17 @@ export async function readBuild(build: Build, directory: string): Promise<BuildF
   const own = `${dockerfile}.dockerignore`;
   const ignoreFile = existsSync(own) ? own : join(context, '.dockerignore');
   const ignored = await readIfPossible(ignoreFile);
-  const envFile = join(context, ENV_FILE);
-  const isLeaked = existsSync(envFile) && copiesEnvFile(facts.sources, ignored ?? '');
+  const copied = ['.env', ...PRODUCTION_ENV_FILES].filter((name) =>
+    copies(name, facts.sources, ignored ?? ''),
+  );
   return {
     ...facts,
     context,
     ignoreFile,
     dockerignore: ignored ?? '',
-    leakedEnvFile: isLeaked ? envFile : undefined,
+    leakedEnvFiles: copied.map((name) => join(context, name)).filter(existsSync),
   };
 }
-
-export const copiesEnvFile = (sources: readonly string[], dockerignore: string) =>
-  copies(ENV_FILE, sources, dockerignore);
 
 /** @param path relative to the context */
 export function copies(path: string, sources: readonly string[], dockerignore: string): boolean {

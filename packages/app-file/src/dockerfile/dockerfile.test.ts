@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { copiesEnvFile } from './build-context.ts';
+import { copies } from './build-context.ts';
 import { parseDockerfile } from './dockerfile.ts';
 
 it.each([
@@ -41,5 +41,5 @@ it.each([
   ['COPY . .', '/*.env ', false],
   ['COPY src .\nCOPY --from=build . .', '', false],
 ])('%j with the .dockerignore %j copies .env: %s', (line, dockerignore, isCopied) => {
-  expect(copiesEnvFile(parseDockerfile(`FROM a\n${line}`).sources, dockerignore)).toBe(isCopied);
+  expect(copies('.env', parseDockerfile(`FROM a\n${line}`).sources, dockerignore)).toBe(isCopied);
 });

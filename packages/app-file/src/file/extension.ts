@@ -105,6 +105,7 @@ export const clusterExtension = mapping(
   {
     host: engineHost,
     protect: boolean,
+    'env-file': text,
     directory: serverDirectory,
     mounts: mountDecisions,
     swarm,

@@ -28,6 +28,7 @@ export const previewKeys = mapping(
   {
     domain,
     expire: lifetime,
+    'env-file': scalar('must be the path of a file', String),
     'balancer-volume': v.pipe(
       v.unknown(),
       v.transform((value) => [value].flat()),

@@ -1,19 +1,31 @@
 /** A Compose project on disk. Compose itself merges and interpolates its files. */
+
 import { existsSync } from 'node:fs';
 import { devNull } from 'node:os';
 import { dirname, join } from 'node:path';
 import { CliError, type Text } from '@rollcall/deploy';
 import { Compose } from '@rollcall/drivers';
+import { isEncrypted, readablePath } from '../source/encrypted-file.ts';
 import {
   type ComposeFile,
   type FoundFiles,
   findComposeFiles,
   isAppFile,
+  readComposeFile,
   type Selection,
 } from '../source/find-files.ts';
+import { writePrivateFile } from '../source/private-file.ts';
+import {
+  allNamedEnvFiles,
+  namedEnvFile,
+  openNamedEnvFile,
+  type Substitutes,
+  substitutingFile,
+} from './env-files.ts';
 import { EXTENSION, extensionOf } from './extension.ts';
 import { mergedExtensions, withExtensions } from './merge.ts';
 import { invalidFile, type Problem, problemLines } from './problems.ts';
+import { hiddenVariables, unset } from './shell-variables.ts';
 import { unquotedSchedules } from './unquoted.ts';
 import { type Mapping, mappingAt } from './values.ts';
 import { parseResolved, parseWritten } from './yaml.ts';
@@ -26,9 +38,13 @@ export interface ProjectSession {
 
 interface Origin extends Required<ProjectSession>, Pick<Selection, 'profile'> {
   readonly found: FoundFiles;
+  readonly hidden?: readonly string[];
+  readonly envSources?: readonly string[];
+  readonly substitutes?: Substitutes | undefined;
+  readonly unreadable?: CliError | undefined;
 }
 
-interface Variation {
+interface Variation extends Pick<Origin, 'substitutes' | 'unreadable'> {
   /** These replace `.env`, even if there are none. */
   readonly envFiles: readonly string[];
   /** Changes to the shell's variables. Undefined removes one. */
@@ -53,10 +69,48 @@ export class Project {
     const found = await findComposeFiles(selection, directory);
     const { files, envFiles } = found;
     if (!isAppFile(files)) return undefined;
+    const origin = { found, signal, directory, profile: selection.profile };
+    const own = namedEnvFile(files);
+    if (own || envFiles.some(isEncrypted)) return await Project.#withEnvFiles(origin, own);
     const named = selection.file.length > 0 ? files.map(({ path }) => path) : [];
     const options = { profile: selection.profile, 'env-file': envFiles };
-    const compose = await Compose.find(named, signal, found.directory, options);
-    return new Project(compose, { found, signal, directory, profile: selection.profile });
+    return new Project(await Compose.find(named, signal, found.directory, options), origin);
+  }
+
+  /** @param own the file that the app names, which those on the command line replace */
+  static async #withEnvFiles(given: Origin, own: string | undefined): Promise<Project> {
+    const isOwn = own !== undefined && given.found.envFiles.length === 0;
+    const origin = { ...given, envSources: isOwn ? [own] : given.found.envFiles };
+    try {
+      const envFiles = await Promise.all(origin.envSources.map(isOwn ? openNamedEnvFile : readablePath));
+      const texts = await Promise.all((own ? envFiles : []).map(readComposeFile));
+      const hidden = texts.flatMap(({ text }) => hiddenVariables([], text));
+      const variation = { envFiles, variables: unset(hidden) };
+      const project = await Project.#open({ ...origin, hidden }, variation);
+      if (!own) return project;
+      const substitutes = new Map(
+        [join(project.directory, '.env'), ...allNamedEnvFiles(project.files)].map((path) => [
+          path,
+          envFiles.at(-1) ?? path,
+        ]),
+      );
+      const override = writePrivateFile('yaml', await substitutingFile(project, substitutes));
+      return await project.variant({ ...variation, override, substitutes });
+    } catch (error) {
+      if (!(error instanceof CliError)) throw error;
+      return await Project.#open(origin, { envFiles: [], variables: {}, unreadable: error });
+    }
+  }
+
+  static async #open(
+    origin: Origin,
+    { envFiles, variables, override, substitutes, unreadable }: Variation,
+  ): Promise<Project> {
+    const found = { ...origin.found, envFiles: envFiles.length > 0 ? envFiles : [devNull] };
+    const paths = [...found.files.map(({ path }) => path), override ?? []].flat();
+    const options = { profile: origin.profile, 'env-file': found.envFiles, variables };
+    const compose = await Compose.find(paths, origin.signal, found.directory, options);
+    return new Project(compose, { ...origin, found, substitutes, unreadable });
   }
 
   private constructor(compose: Compose, origin: Origin) {
@@ -73,16 +127,28 @@ export class Project {
     return envFiles.length > 0 ? envFiles : [...new Set(usual)].filter(existsSync);
   }
 
+  /** The same, before they were decrypted. */
+  get envSources(): readonly string[] {
+    return this.#origin.envSources ?? this.envFiles;
+  }
+
+  /** The shell's variables that `x-rollcall.env-file` overrides. */
+  get hidden(): readonly string[] {
+    return this.#origin.hidden ?? [];
+  }
+
+  get substitutes(): Substitutes {
+    return this.#origin.substitutes ?? new Map();
+  }
+
+  /** Why the project lacks the variables of its env file. Only a command that needs them fails. */
+  get unreadable(): CliError | undefined {
+    return this.#origin.unreadable;
+  }
+
   /** The same files with other variables. */
-  async variant({ envFiles, variables, override }: Variation): Promise<Project> {
-    const { signal, profile } = this.#origin;
-    const found = { ...this.#origin.found, envFiles: envFiles.length > 0 ? envFiles : [devNull] };
-    const paths = [...this.files.map(({ path }) => path), override ?? []].flat();
-    const options = { profile, 'env-file': found.envFiles, variables };
-    return new Project(await Compose.find(paths, signal, found.directory, options), {
-      ...this.#origin,
-      found,
-    });
+  async variant(variation: Variation): Promise<Project> {
+    return await Project.#open(this.#origin, variation);
   }
 
   /**

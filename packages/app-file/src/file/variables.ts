@@ -34,7 +34,7 @@ export async function readVariables(directory: string, envFiles: readonly string
 }
 
 /** Each line is parsed by itself, so that one with a syntax that only Compose reads does not hide the others. */
-async function readEnvFile(path: string): Promise<Variables> {
+export async function readEnvFile(path: string): Promise<Variables> {
   const text = await readFile(path)
     .then((bytes) => decodeText(bytes, path))
     .catch(() => '');

@@ -1,7 +1,7 @@
 /** Parses the YAML of Compose files. */
 import { type Document, isMap, isNode, parseDocument, Scalar, visit } from 'yaml';
 
-/** Marks a mapping with Compose's tag `!override`, which replaces that of an earlier file instead of merging with it. */
+/** Marks a mapping, or wraps an `env_file`, with Compose's tag `!override`, which replaces that of an earlier file. */
 export const OVERRIDE = '!override';
 
 /**
@@ -24,6 +24,8 @@ export function parseWritten(yaml: string): unknown {
     Pair(_, pair) {
       if (isNode(pair.value) && pair.value.tag === '!reset') pair.value = new Scalar(null);
       else if (isMap(pair.value) && pair.value.tag === OVERRIDE) pair.value.set(OVERRIDE, true);
+      else if (String(pair.key) === 'env_file' && isNode(pair.value) && pair.value.tag === OVERRIDE)
+        pair.value = document.createNode({ [OVERRIDE]: pair.value });
     },
   });
   try {

@@ -1,6 +1,6 @@
 /** Explains the choices of `init`, and warns about their consequences. */
 
-import { join, relative } from 'node:path';
+import { basename, join, relative } from 'node:path';
 import { msg, NO_PORT, suggest, type Text } from '@rollcall/deploy';
 import { type Choices, type NodeChoice, UNKNOWN_PORT, whyNotBehind } from './choose-nodes.ts';
 import { closedRouteWarning, staysPublic } from './close-ports.ts';
@@ -88,12 +88,12 @@ export function nodeWarnings({ service, route, port }: NodeChoice, isMain: boole
 }
 
 export function leakWarnings(services: readonly Service[], directory: string): string[] {
-  const files = new Set(services.flatMap(({ dockerfile }) => dockerfile?.leakedEnvFile ?? []));
+  const files = new Set(services.flatMap(({ dockerfile }) => dockerfile?.leakedEnvFiles ?? []));
   return [...files].map((file) => {
     const [envFile, ignoreFile] = [file, join(file, '../.dockerignore')].map((each) =>
       relative(directory, each),
     );
-    return `The build copies ${envFile} into the image, with any secrets in it. Add the line .env to ${ignoreFile}.`;
+    return `The build copies ${envFile} into the image, with any secrets in it. Add the line ${basename(file)} to ${ignoreFile}.`;
   });
 }
 

@@ -1,13 +1,17 @@
+import { existsSync } from 'node:fs';
 import { basename, dirname, relative } from 'node:path';
 import { CliError, DEFAULT_SERVICE, isClusterName, serverName, type Text } from '@rollcall/deploy';
+import { namedEnvFile } from '../file/env-files.ts';
 import { EXTENSION } from '../file/extension.ts';
 import type { PortMapping } from '../file/port-mapping.ts';
 import { readVariables } from '../file/variables.ts';
+import { readablePath } from '../source/encrypted-file.ts';
 import { isAppFile, type Selection } from '../source/find-files.ts';
 import { chooseNodes, type MainService, type NodeChoice } from './choose-nodes.ts';
 import { staysPublic } from './close-ports.ts';
 import { complete } from './complete.ts';
 import { Draft } from './draft.ts';
+import { addEnvFiles, productionEnvFile } from './env-file.ts';
 import { backupHint, explanations, leakWarnings, nodeWarnings } from './explain.ts';
 import { ignoreComposeFiles } from './ignore-files.ts';
 import { type Service, ServiceReader } from './services.ts';
@@ -44,7 +48,15 @@ export async function initAppFile(directory: string, options: InitOptions): Prom
   const { sources, envFiles } = await findSources(directory, options);
   const [{ path, isNew, text }] = sources;
   const { host } = options;
-  const variables = await readVariables(dirname(path), envFiles);
+  const named = namedEnvFile(sources);
+  // An app that has been deployed keeps its variables.
+  const production =
+    host !== undefined && !isAppFile(sources) ? productionEnvFile(dirname(path), envFiles) : undefined;
+  const read = envFiles.length > 0 ? envFiles : [named ?? production ?? []].flat();
+  const variables = await readVariables(
+    dirname(path),
+    await Promise.all(read.filter(existsSync).map(readablePath)),
+  );
   const reader = new ServiceReader(variables, options.profile);
   const services = await reader.services(sources);
   requireServices(services, path);
@@ -70,6 +82,7 @@ export async function initAppFile(directory: string, options: InitOptions): Prom
     .filter((each) => needed.includes(each.path) || !relative(dirname(path), each.path).startsWith('..'))
     .map((source) => ({ source, draft: source.path === path ? top : new Draft(source.text) }));
   const drafts = new Map(files.map(({ source, draft }) => [source.path, draft]));
+  await addEnvFiles(top, dirname(path), production, isNew);
   complete(top, drafts, { ...choices, name, host, https, services, isForServer, variables });
   const edited = files.filter(({ source, draft }) => draft.text !== source.text);
   // The main file is last, so that a failure cannot leave it with a server while another file has open ports.

@@ -36,8 +36,7 @@ export async function findSources(
       advice: 'Write a Dockerfile for your app first, for example with `docker init`.',
     });
   }
-  const envFile = existsSync(join(directory, '.env')) ? '    env_file: .env\n' : '';
-  const text = `services:\n  ${DEFAULT_SERVICE}:\n    build: .\n${envFile}`;
+  const text = `services:\n  ${DEFAULT_SERVICE}:\n    build: .\n`;
   const path = join(directory, 'compose.yaml');
   return { sources: [{ path, text, isNew: true, encode: (text) => Buffer.from(text) }], envFiles };
 }

@@ -15,7 +15,7 @@ import {
   secretPath,
 } from '@rollcall/deploy';
 import { fitsInSecrets } from '@rollcall/drivers';
-import type { ConfigMount } from './place.ts';
+import type { ConfigMount } from './sources.ts';
 import { treeDigest } from './tree.ts';
 
 interface Inputs {

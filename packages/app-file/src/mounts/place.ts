@@ -1,13 +1,15 @@
 /** Applies `x-rollcall.mounts` to an app. */
+
 import { statSync } from 'node:fs';
 import { posix } from 'node:path';
-import { type CopyEntry, isBelow, volumeSource } from '@rollcall/deploy';
+import { isBelow, volumeSource } from '@rollcall/deploy';
 import type { App, AppService } from '../file/app.ts';
 import { EXTENSION } from '../file/extension.ts';
 import { type Decision, type Decisions, decisionFor, isData } from '../file/mount-keys.ts';
 import type { Problem } from '../file/problems.ts';
 import {
   bindsIn,
+  type ConfigMount,
   type LocalMount,
   localMounts,
   localPath,
@@ -15,11 +17,8 @@ import {
   pathWithin,
   serverMountProblems,
 } from './sources.ts';
+import { configSource, withSubstitutes } from './substitutes.ts';
 import { modeOf, readTree } from './tree.ts';
-
-export interface ConfigMount extends LocalMount {
-  readonly entries: readonly CopyEntry[];
-}
 
 export interface DataMount extends LocalMount {
   /** Where the engine's host has it. */
@@ -50,6 +49,7 @@ export async function placeMounts(
   sourceOf = (path: string) => path,
 ): Promise<PlacedMounts> {
   const { mounts: decisions = {}, directory } = app.cluster;
+  const { substitutes = new Map() } = project;
   const mounts = isRemote || app.cluster.mounts ? await localMounts(document, project) : [];
   const problems = isRemote ? serverMountProblems(document, mounts) : [];
   const decided = mounts.flatMap((mount): Decided[] => {
@@ -79,7 +79,11 @@ export async function placeMounts(
       ({ key, decision }) =>
         isData(decision) || (decision === 'development' && !mounts.some((each) => each.key === key)),
     );
-    const tree = readTree(sourceOf(mount.path), excluded.map(within), project.directory);
+    const tree = readTree(
+      sourceOf(configSource(mount.path, substitutes)),
+      excluded.map(within),
+      project.directory,
+    );
     // The engine cannot create a mount point in a read-only mount.
     const points = innerData.map((each) => ({
       path: within(each),
@@ -102,7 +106,9 @@ export async function placeMounts(
         !decided.some((each) => each.service === bind.service && each.target === bind.target),
     )
     .map((bind) => ({ ...bind, key: bind.path, hostPath: bind.path, isFile: false, mode: 0 }));
-  return { app: { ...app, services, volumes }, configs, data: [...data, ...required], problems };
+  const substituted =
+    substitutes.size > 0 ? configs.flatMap((each) => withSubstitutes(each, substitutes)) : configs;
+  return { app: { ...app, services, volumes }, configs: substituted, data: [...data, ...required], problems };
 }
 
 /** The listed paths below a mounted directory, as if they were mounts too. One service's data is data for all. */

@@ -1,6 +1,8 @@
 /** Finds the mounts whose source is a path of this machine. */
+
 import { homedir } from 'node:os';
 import { isAbsolute, join, posix, relative, resolve, sep } from 'node:path';
+import type { CopyEntry } from '@rollcall/deploy';
 import { mountPath, msg, suggest, type Text, volumeSource } from '@rollcall/deploy';
 import * as v from 'valibot';
 import { clusterExtension, EXTENSION, extensionOf } from '../file/extension.ts';
@@ -10,7 +12,8 @@ import type { Project } from '../file/project.ts';
 import { resolveReferences } from '../file/references.ts';
 import { mappingAt } from '../file/values.ts';
 
-export type MountProject = Pick<Project, 'directory' | 'files' | 'read'>;
+export type MountProject = Pick<Project, 'directory' | 'files' | 'read'> &
+  Partial<Pick<Project, 'substitutes'>>;
 
 export interface Bind {
   readonly service: string;
@@ -26,6 +29,10 @@ export interface Bind {
 export interface LocalMount extends Bind {
   /** Its name under `x-rollcall.mounts`. */
   readonly key: string;
+}
+
+export interface ConfigMount extends LocalMount {
+  readonly entries: readonly CopyEntry[];
 }
 
 /** @param document the output of `docker compose config` */

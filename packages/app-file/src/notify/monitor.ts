@@ -46,6 +46,10 @@ export async function notifyRisks(app: App, cluster: Cluster): Promise<Risk[]> {
   const before = hasMonitor(app) ? await deployedConfig(cluster) : undefined;
   return riskyChanges([
     ...(before?.webhook && !url ? ['notifications are turned off: x-rollcall.notify has no url'] : []),
+    ...(before?.webhook && url && before.webhook.url !== url ? ['notifications go to another webhook'] : []),
+    ...(before?.heartbeat && heartbeat && before.heartbeat !== heartbeat
+      ? ['the heartbeat goes to another URL']
+      : []),
     ...(before?.heartbeat && !heartbeat ? ['the heartbeat stops: x-rollcall.notify has none'] : []),
   ]);
 }

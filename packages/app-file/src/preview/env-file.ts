@@ -1,14 +1,18 @@
 /** The file from which a preview gets its variables. */
+
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { CliError } from '@rollcall/deploy';
+import { namedEnvFile, openNamedEnvFile } from '../file/env-files.ts';
 import type { Project } from '../file/project.ts';
+import { hiddenVariables, unset } from '../file/shell-variables.ts';
 import { readComposeFile } from '../source/find-files.ts';
-import { hiddenVariables } from './variables.ts';
 
 export const PREVIEW_ENV_FILE = '.env.preview';
 
-export async function readEnvFile({ directory }: Project) {
-  const path = join(directory, PREVIEW_ENV_FILE);
+export async function readEnvFile({ files, directory }: Project) {
+  const named = namedEnvFile(files, 'preview');
+  const path = named ? await openNamedEnvFile(named) : join(directory, PREVIEW_ENV_FILE);
   return existsSync(path) ? await readComposeFile(path) : undefined;
 }
 
@@ -17,15 +21,19 @@ export function ownVariables(name: string, url = 'http://preview.invalid'): Reco
   return { PREVIEW_NAME: name, PREVIEW_URL: url, PREVIEW_HOST: url && new URL(url).hostname };
 }
 
-export function unset(names: readonly string[]): Record<string, undefined> {
-  return Object.fromEntries(names.map((name) => [name, undefined]));
-}
-
 /** Adds a preview's variables to production's. The result is only for finding out where the preview runs. */
 export async function placementProject(production: Project, name: string): Promise<Project> {
-  const envFile = await readEnvFile(production);
+  let { unreadable } = production;
+  const envFile = await readEnvFile(production).catch((error: unknown) => {
+    if (!(error instanceof CliError)) throw error;
+    unreadable = error;
+  });
   return await production.variant({
+    unreadable,
     envFiles: [...production.envFiles, ...(envFile ? [envFile.path] : [])],
-    variables: { ...unset(hiddenVariables([], envFile?.text ?? '')), ...ownVariables(name) },
+    variables: {
+      ...unset([...production.hidden, ...hiddenVariables([], envFile?.text ?? '')]),
+      ...ownVariables(name),
+    },
   });
 }

@@ -1,18 +1,23 @@
 /** Has Compose read a project without production's variables, env files and secrets. */
+
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { dirname, join, resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { CliError, type PreviewId } from '@rollcall/deploy';
 import { readDocument } from '../app/read-app.ts';
 import { compileApp } from '../file/compile.ts';
-import { serviceLayers } from '../file/layers.ts';
+import {
+  allNamedEnvFiles,
+  envFileOverrides,
+  fileOverrides,
+  filesIn,
+  readWritten,
+} from '../file/env-files.ts';
 import type { Project } from '../file/project.ts';
-import { type Mapping, mappingAt } from '../file/values.ts';
-import { parseWritten } from '../file/yaml.ts';
-import { type ComposeFile, readComposeFile } from '../source/find-files.ts';
-import { ownVariables, PREVIEW_ENV_FILE, placementProject, readEnvFile, unset } from './env-file.ts';
+import { hiddenVariables, unset } from '../file/shell-variables.ts';
+import { ownVariables, PREVIEW_ENV_FILE, placementProject, readEnvFile } from './env-file.ts';
 import { previewUrl } from './routes.ts';
-import { hiddenVariables, placeholders, placementVariables, serviceVariables } from './variables.ts';
+import { placeholders, placementVariables, serviceVariables } from './variables.ts';
 
 export interface Preview extends PreviewId {
   readonly project: Project;
@@ -78,17 +83,15 @@ async function openPreview(production: Project, id: PreviewId, override: string)
       override,
     });
 
-  const ownEnvFile = join(production.directory, PREVIEW_ENV_FILE);
-  const entries = services.map(
-    (each) => `${literal(each)}: { env_file: !override [${literal(ownEnvFile)}] }`,
-  );
-  const text = `services: { ${entries.join(', ')} }\n`;
+  const ownEnvFile = envFile?.path ?? join(production.directory, PREVIEW_ENV_FILE);
+  const text = envFileOverrides(new Map(services.map((each) => [each, [ownEnvFile]])));
   await writeFile(override, text);
   // Only Compose can resolve the routes and the paths of the secrets.
   const { document } = await readDocument(await open(), id.cluster).catch(explainMissingVariable);
   const replaced = [
     join(production.directory, '.env'),
-    ...production.envFiles,
+    ...production.envSources,
+    ...allNamedEnvFiles(production.files),
     ...(await pathsIn(production, envFiles)),
   ];
   const secrets = documents.flatMap((each) => filesIn(each, 'secrets'));
@@ -98,7 +101,7 @@ async function openPreview(production: Project, id: PreviewId, override: string)
     ),
     ...replaced.map((file) => [file, ownEnvFile] as const),
   ]);
-  await writeFile(override, text + fileOverrides(document, substitutes));
+  await writeFile(override, text + fileOverrides(document, substitutes, production.directory));
   const url = previewUrl(compileApp(document).partial, id);
   return { ...id, project: await open(url), url, substitutes, inherited };
 }
@@ -112,32 +115,6 @@ function explainMissingVariable(error: unknown): never {
   throw error.withAdvice(
     `A preview reads its variables from ${PREVIEW_ENV_FILE}. To pass one on from the shell, add NAME=$NAME there.`,
   );
-}
-
-/** The files as they are written, including those that services extend, and each `env_file` in them. */
-async function readWritten(project: Project) {
-  const documents: Mapping[] = [];
-  const parse = ({ path, text }: ComposeFile) => {
-    const content = mappingAt(parseWritten(text));
-    documents.push(content);
-    return { path, content };
-  };
-  const read = async (path: string) => parse(await readComposeFile(path));
-  const fill = async (text: string) =>
-    text.includes('$') ? (await project.interpolate({ text })).text : text;
-  const envFiles: { service: string; file: string; directory: string }[] = [];
-  for (const file of project.files.map(parse)) {
-    for (const service of Object.keys(mappingAt(file.content['services']))) {
-      for (const { path, definition } of await serviceLayers(service, file, read, fill)) {
-        const directory = path === file.path ? project.directory : dirname(path);
-        const paths = [definition['env_file'] ?? []]
-          .flat()
-          .map((each) => String(mappingAt(each)['path'] ?? each));
-        envFiles.push(...paths.map((each) => ({ service, file: each, directory })));
-      }
-    }
-  }
-  return { documents, envFiles };
 }
 
 /** Resolves written paths. It omits one that requires a variable which this machine lacks. */
@@ -154,27 +131,4 @@ async function pathsIn(
     }
   });
   return (await Promise.all(paths)).flat();
-}
-
-function filesIn(document: unknown, section: string): { key: string; file: string }[] {
-  return Object.entries(mappingAt(mappingAt(document)[section])).flatMap(([key, definition]) => {
-    const { file } = mappingAt(definition);
-    return typeof file === 'string' ? [{ key, file }] : [];
-  });
-}
-
-function fileOverrides(document: unknown, substitutes: Preview['substitutes']): string {
-  const sections = ['secrets', 'configs'].map((section) => {
-    const entries = filesIn(document, section).map(({ key, file }) => [
-      key,
-      { file: substitutes.get(file) ?? file },
-    ]);
-    return `${section}: ${literal(Object.fromEntries(entries))}\n`;
-  });
-  return sections.join('');
-}
-
-/** YAML that Compose does not interpolate. */
-function literal(value: unknown): string {
-  return JSON.stringify(value).replaceAll('$', '$$$$');
 }

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { hiddenVariables, placeholders, placementVariables, serviceVariables } from './variables.ts';
+import { hiddenVariables } from '../file/shell-variables.ts';
+import { placeholders, placementVariables, serviceVariables } from './variables.ts';
 
 it('inherits only the variables that place the app', () => {
   const document = {

@@ -1,10 +1,8 @@
 /** Decides which of production's variables a preview sees. */
-import { EXTENSION, extensionOf } from '../file/extension.ts';
-import { isMapping, type Mapping, mappingAt } from '../file/values.ts';
 
-/** Compose, ssh and the builder need these themselves. */
-const TOOL_VARIABLE =
-  /^(PATH|HOME|PWD|USER|TMPDIR|SSH_AUTH_SOCK|DOCKER_(HOST|CONTEXT|CONFIG|CERT_PATH|TLS|TLS_VERIFY)|XDG_\w+|(HTTPS?|NO)_PROXY)$/i;
+import { EXTENSION, extensionOf } from '../file/extension.ts';
+import { hiddenVariables, referencesIn } from '../file/shell-variables.ts';
+import { isMapping, type Mapping, mappingAt } from '../file/values.ts';
 
 /** Removes the keys that a preview does not have, and whose values are secrets. */
 export function withoutProductionKeys(document: unknown): Mapping {
@@ -45,26 +43,6 @@ export function placementVariables(documents: readonly Mapping[]): string[] {
   );
 }
 
-/**
- * The variables that Compose must not take from the shell, which may have production's. The preview's env file lets
- * one through by referring to it.
- */
-export function hiddenVariables(documents: readonly Mapping[], envFile: string): string[] {
-  const text = JSON.stringify(documents);
-  // `environment`, `build.args` and secrets also take a variable by its bare name.
-  const bare = [...text.matchAll(/"([\w.-]+)"(?=:null|[,\]}])/g)].map(([, name = '']) => name);
-  const [assigned, passed] = [new Set<string>(), new Set<string>()];
-  for (const line of envFile.split(/\r?\n/)) {
-    const [, name, value] = /^\s*(?:export\s+)?([\w.-]+)\s*(?:[=:](.*))?$/.exec(line) ?? [];
-    if (name === undefined) continue;
-    const references = value === undefined ? [name] : referencesIn(value.replace(/^\s*'.*|\s#.*/, ''));
-    for (const each of references) passed.add(each);
-    if (!references.includes(name)) assigned.add(name);
-  }
-  const used = [...referencesIn(text), ...bare].filter((name) => !passed.has(name));
-  return [...new Set([...used, ...assigned])].filter((name) => !TOOL_VARIABLE.test(name));
-}
-
 /** The variables that services use outside their `x-rollcall`, and that the preview's env file does not set. */
 export function serviceVariables(documents: readonly Mapping[], envFile: string): string[] {
   const services = documents.map((document) => document['services']);
@@ -75,8 +53,4 @@ export function serviceVariables(documents: readonly Mapping[], envFile: string)
   // The default of a preview's own variable only applies in production.
   const used = text.replace(/\$\{PREVIEW_(HOST|URL):?-[^}"\\]*/g, '');
   return hiddenVariables([JSON.parse(used)], envFile).filter((name) => !assigned.includes(name));
-}
-
-function referencesIn(text: string): string[] {
-  return [...text.matchAll(/\$\$|\$\{?([a-z_]\w*)/gi)].flatMap(([, name]) => name ?? []);
 }

@@ -18,13 +18,16 @@ import {
   serviceChanges,
   serviceContainers,
 } from '@rollcall/deploy';
+import { envFileNames } from '../app/provenance.ts';
 import type { LoadedApp } from '../app/read-app.ts';
+import { hasOtherRepository } from '../backup/deployed.ts';
 import type { Project } from '../file/project.ts';
 import { mappingAt } from '../file/values.ts';
 import { parseWritten } from '../file/yaml.ts';
 import type { PreparedImage } from '../images/images.ts';
 import { notifyRisks } from '../notify/monitor.ts';
 import { commitRisks, fileRisks, readOwnership, takeoverRisk } from './source.ts';
+import { valueRisks } from './values.ts';
 
 export async function deployRisks(
   loaded: LoadedApp,
@@ -47,12 +50,29 @@ export async function deployRisks(
     .filter(({ action }) => action === 'replace')
     .map(({ service }) => service);
   const renewed = options['renew-anon-volumes'] ? replaced : [];
+  const movesBackups =
+    targets.some(({ service, spec }) => spec.backup && replaced.includes(service)) &&
+    (await hasOtherRepository(app, cluster));
   const dropsProtection = history.app.isProtected && app.cluster.protect === false;
   return [
     ...(await sourceRisks(loaded, plan, history, removals.length > 0)),
     ...riskyChanges([...removals, ...lostBuiltIns(plan, cluster)]),
     ...(await dataRisks(targets, cluster, { imageVolumes, renewed, left: history.app.left ?? [] })),
     ...portRisks(runningSpecs(cluster), [...startedSpecs(plan), ...balancers.map(({ spec }) => spec)]),
+    ...valueRisks(
+      {
+        specs: targets.map(({ spec }) => spec),
+        secrets: plan.secrets,
+        files: project.files,
+        envFiles: envFileNames(project, loaded.checkout),
+      },
+      history,
+    ),
+    ...riskyChanges(
+      movesBackups
+        ? ['the backups go to another repository, because x-rollcall.backup.repository has changed']
+        : [],
+    ),
     ...(await notifyRisks(app, cluster)),
     ...riskyChanges(dropsProtection ? [`${app.name} is no longer protected`] : []),
   ];

@@ -291,3 +291,14 @@ it.each([
   expect([code === 0, text]).toEqual([false, expect.stringContaining(message)]);
   expect(await read()).toBe(before);
 });
+
+it("names production's env file for a server, and prints both files", async () => {
+  await write('Dockerfile', 'FROM node\nCOPY . .\nEXPOSE 3000\n');
+  for (const name of ['.env', '.env.production']) await write(name, 'TOKEN=secret\n');
+  const { text } = await init('--host', 'deploy@example.com');
+  expect(text).toContain(
+    'x-rollcall.env-file: ".env.production" (replaces .env in a deploy)\n  services.web.env_file: .env\n',
+  );
+  expect(text).toContain('Add the line .env.production to .dockerignore.');
+  expect(readData(await read())).toHaveProperty(['x-rollcall', 'env-file'], '.env.production');
+});

@@ -10,7 +10,8 @@ import {
   readApp,
   readRepository,
 } from '@rollcall/app-file';
-import { type BackupConfig, CONFIG_FILE, type RepositoryConfig } from '@rollcall/backup';
+import { deployedRepository, hasOtherRepository } from '@rollcall/app-file/internal';
+import type { RepositoryConfig } from '@rollcall/backup';
 import { CliError, type Cluster, msg, suggest } from '@rollcall/deploy';
 import type { CommandHost } from './command.ts';
 
@@ -49,12 +50,6 @@ export async function warnOfUntestedSettings(
     );
 }
 
-async function deployedRepository({ containers, engine }: Cluster): Promise<RepositoryConfig | undefined> {
-  const node = containers.find(({ spec }) => spec?.backup);
-  const config = node && (await engine.readFile(node.id, CONFIG_FILE));
-  return config ? (JSON.parse(config) as BackupConfig).repository : undefined;
-}
-
 function ignoreCliError(error: unknown): undefined {
   if (!(error instanceof CliError)) throw error;
   return undefined;
@@ -70,11 +65,7 @@ export async function appIfValid(project: Project, cluster: Cluster): Promise<Ap
 
 /** An ordinary restore reads the deployed repository. If that address was mistyped, it only has the empty app. */
 export async function rejectOtherRepository(app: App, cluster: Cluster): Promise<void> {
-  const wanted = app.cluster.backup?.repository;
-  const repository = wanted && (await deployedRepository(cluster));
-  if (!repository) return;
-  const withoutLogin = (location: string) => location.replace(/(?<=\/\/)[^/]*@|\/+$/g, '');
-  if (withoutLogin(repository.location) === withoutLogin(wanted)) return;
+  if (!(await hasOtherRepository(app, cluster))) return;
   const services = backedUpServices(app).map(({ service }) => service);
   throw new CliError(
     'USAGE',

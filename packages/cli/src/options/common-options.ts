@@ -54,7 +54,10 @@ export const clusterOptions = {
     }),
   ),
   'env-file': repeated(
-    filePath({ description: "File with the Compose file's variables", defaultText: '.env' }),
+    filePath({
+      description: "File with the Compose file's variables",
+      defaultText: 'x-rollcall.env-file, or .env',
+    }),
   ),
   preview: single({
     description: 'Act on a preview of the app instead of the app itself',

@@ -30,6 +30,7 @@ const EXIT_CODES = {
   JOB_FAILED: EXIT.failed,
   BACKUP_ABSENT: EXIT.failed,
   BACKUP_FAILED: EXIT.failed,
+  KEY_ABSENT: EXIT.failed,
   PREVIEW_CONFLICT: EXIT.failed,
   RESTORE_FAILED: EXIT.failed,
   RELEASE_UNKNOWN: EXIT.failed,

@@ -22,6 +22,8 @@ const appRecord = v.object({
   isProtected: v.boolean(),
   /** The repository that the app belongs to. */
   repository: v.optional(repository),
+  /** The env files of the last deploy, which may have changed nothing, and so have no release. */
+  envFiles: v.optional(v.array(v.string())),
   /** The volumes that `rollcall down` has kept, until their services are deployed again. */
   left: v.optional(serviceData),
   /** Set until a recovery has become a release: the volumes and host paths that it may have filled only in part. */

@@ -1,12 +1,11 @@
-/** Replaces production's env files and secrets in `config` mounts. A CI runner may have only the preview's. */
+/** Replaces env files and secrets in `config` mounts. A fresh clone may have only the substitutes. */
+
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { posix } from 'node:path';
-import type { ConfigMount } from '../mounts/place.ts';
-import { pathWithin } from '../mounts/sources.ts';
-import { modeOf } from '../mounts/tree.ts';
-
-/** Maps production's files to the preview's, by absolute path. */
-type Substitutes = ReadonlyMap<string, string>;
+import type { Substitutes } from '../file/env-files.ts';
+import type { ConfigMount } from './sources.ts';
+import { pathWithin } from './sources.ts';
+import { modeOf } from './tree.ts';
 
 export function configSource(path: string, substitutes: Substitutes): string {
   const substitute = substitutes.get(path);
