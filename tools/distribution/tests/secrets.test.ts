@@ -81,3 +81,18 @@ test('a preview needs only its own key', async () => {
   expect(await app.rollcall(`${DEPLOY} --preview one`)).toMatch(DONE);
   expect(await values('--preview one')).toBe("preview preview preview TOKEN='preview'\nexit 0\n");
 });
+
+test('a mounted directory gets no env file as plain text', async () => {
+  await useMachine('second');
+  await app.terminal.run('cp development .env');
+  const web = {
+    image: app.image,
+    scale: 1,
+    volumes: ['.:/app:ro'],
+    'x-rollcall': { route: 'shop.localhost' },
+  };
+  await app.write({ services: { web } }, { 'env-file': 'production.env.age', mounts: { '.': 'config' } });
+  expect(await app.rollcall(`${DEPLOY} --yes`)).toMatch(DONE);
+  expect(await app.get('/.env', 'shop.localhost')).toBe(404);
+  expect(await app.get('/production.env.age', 'shop.localhost')).toContain('BEGIN AGE ENCRYPTED FILE');
+});

@@ -30,7 +30,7 @@ const lastBuilds = new LocalCache('builds', lastBuild);
 interface Site extends BuildProject {
   /** The address of the cluster's engine. */
   readonly server: string;
-  /** Such a deploy only takes the entries. */
+  /** With `--rebuild`, no build starts early. */
   readonly rebuilds: boolean;
 }
 

@@ -23,16 +23,16 @@ export async function addEnvFiles(
   production: string | undefined,
   isNew: boolean,
 ): Promise<void> {
-  if (production)
+  if (production) {
     top.set(
       [EXTENSION, ENV_FILE_KEY],
       scalarText(relative(directory, production)),
       'replaces .env in a deploy',
     );
-  if (production)
     top.warnings.push(
       ...(await lostVariables(join(directory, '.env'), Object.keys(await readEnvFile(production)))),
     );
+  }
   const hasOwn = existsSync(join(directory, '.env'));
   if (isNew && (hasOwn || production))
     top.set(['services', DEFAULT_SERVICE, 'env_file'], hasOwn ? '.env' : '[{ path: .env, required: false }]');

@@ -1,7 +1,7 @@
 /** Applies `x-rollcall.mounts` to an app. */
 
 import { statSync } from 'node:fs';
-import { posix } from 'node:path';
+import { basename, posix } from 'node:path';
 import { isBelow, volumeSource } from '@rollcall/deploy';
 import type { App, AppService } from '../file/app.ts';
 import { EXTENSION } from '../file/extension.ts';
@@ -17,7 +17,6 @@ import {
   pathWithin,
   serverMountProblems,
 } from './sources.ts';
-import { configSource, withSubstitutes } from './substitutes.ts';
 import { modeOf, readTree } from './tree.ts';
 
 export interface DataMount extends LocalMount {
@@ -49,7 +48,7 @@ export async function placeMounts(
   sourceOf = (path: string) => path,
 ): Promise<PlacedMounts> {
   const { mounts: decisions = {}, directory } = app.cluster;
-  const { substitutes = new Map() } = project;
+  const { substitutes = new Map<string, string>() } = project;
   const mounts = isRemote || app.cluster.mounts ? await localMounts(document, project) : [];
   const problems = isRemote ? serverMountProblems(document, mounts) : [];
   const decided = mounts.flatMap((mount): Decided[] => {
@@ -79,9 +78,13 @@ export async function placeMounts(
       ({ key, decision }) =>
         isData(decision) || (decision === 'development' && !mounts.some((each) => each.key === key)),
     );
+    // A web server may publish the directory, so it gets neither .env nor its substitute.
+    const replaced = [...substitutes.keys()].flatMap(
+      (path) => (basename(path) === '.env' && pathWithin(mount.path, path)) || [],
+    );
     const tree = readTree(
-      sourceOf(configSource(mount.path, substitutes)),
-      excluded.map(within),
+      substitutes.get(mount.path) ?? sourceOf(mount.path),
+      [...excluded.map(within), ...replaced],
       project.directory,
     );
     // The engine cannot create a mount point in a read-only mount.
@@ -106,9 +109,7 @@ export async function placeMounts(
         !decided.some((each) => each.service === bind.service && each.target === bind.target),
     )
     .map((bind) => ({ ...bind, key: bind.path, hostPath: bind.path, isFile: false, mode: 0 }));
-  const substituted =
-    substitutes.size > 0 ? configs.flatMap((each) => withSubstitutes(each, substitutes)) : configs;
-  return { app: { ...app, services, volumes }, configs: substituted, data: [...data, ...required], problems };
+  return { app: { ...app, services, volumes }, configs, data: [...data, ...required], problems };
 }
 
 /** The listed paths below a mounted directory, as if they were mounts too. One service's data is data for all. */

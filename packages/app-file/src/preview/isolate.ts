@@ -16,7 +16,7 @@ import { type ClusterExtension, EXTENSION } from '../file/extension.ts';
 import { DEFAULT_LIFETIME_MS } from '../file/preview-keys.ts';
 import type { Problem } from '../file/problems.ts';
 import { type PlacedMounts, placeMounts } from '../mounts/place.ts';
-import { configSource, withSubstitutes } from '../mounts/substitutes.ts';
+import { configSource, withSubstitutes } from './config-files.ts';
 import { withOwnData } from './data.ts';
 import { ownVariables } from './env-file.ts';
 import { outsideReferences } from './networks.ts';

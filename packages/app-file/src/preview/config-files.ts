@@ -1,11 +1,10 @@
-/** Replaces env files and secrets in `config` mounts. A fresh clone may have only the substitutes. */
+/** Replaces production's env files and secrets in `config` mounts. A CI runner may have only the preview's. */
 
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { posix } from 'node:path';
 import type { Substitutes } from '../file/env-files.ts';
-import type { ConfigMount } from './sources.ts';
-import { pathWithin } from './sources.ts';
-import { modeOf } from './tree.ts';
+import { type ConfigMount, pathWithin } from '../mounts/sources.ts';
+import { modeOf } from '../mounts/tree.ts';
 
 export function configSource(path: string, substitutes: Substitutes): string {
   const substitute = substitutes.get(path);
