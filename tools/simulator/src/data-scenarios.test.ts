@@ -1,6 +1,6 @@
 /** A sample of tests/data-histories.test.ts, and the histories in which that has found a bug. */
 import { expect, it } from 'vitest';
-import { explore, halfSwapped, killedWhen, SCENARIOS } from './data-scenarios.ts';
+import { deployed, explore, halfSwapped, killedWhen, SCENARIOS } from './data-scenarios.ts';
 import { LIVE, SAVED } from './data-server.ts';
 import { storedRelease } from './invariants.ts';
 
@@ -55,4 +55,14 @@ it('reports a service that was pruned during an interrupted upgrade', async () =
   const server = await killedWhen(await start(), line, (each) => !each.serves(LIVE));
   server.pruneContainers();
   await resume(server);
+});
+
+it.each([
+  ['rest:https://old.invalid/shop', true],
+  ['rest:https://new:login@backups.invalid/shop/', false],
+])('marks a move of the backups to %s: %s', async (repository, isMarked) => {
+  const server = await deployed();
+  server.repository = repository;
+  await server.succeed('deploy 2 --dry-run');
+  expect(server.transcript.includes('! the backups go to another repository')).toBe(isMarked);
 });

@@ -24,7 +24,7 @@ const REMOVE_PREVIEW = 'down --preview pr-1 --yes';
 
 type Volume = Parameters<typeof appWithData>[0];
 
-const deployed = (volume: Volume = 'named') => DataServer.deployed(appWithData(volume));
+export const deployed = (volume: Volume = 'named') => DataServer.deployed(appWithData(volume));
 
 async function beforeRestore(volume?: Volume): Promise<DataServer> {
   const server = await deployed(volume);

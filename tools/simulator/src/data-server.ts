@@ -29,6 +29,8 @@ export function dataset(text: string, cluster = CLUSTER): Dataset {
 export const [SAVED, LIVE] = [dataset('saved data'), dataset('live data')];
 
 export class DataServer extends Simulation {
+  repository = KEYS.backup.repository;
+
   constructor(app: App, original?: DataServer) {
     super(app, original);
     if (!original) addGatewayImage(this.host, 1);
@@ -88,7 +90,14 @@ export class DataServer extends Simulation {
     const { line, file } = super.checkOut(typed);
     // With fixed names, Compose alone would give a preview the volumes of production.
     const volumes = { data: { name: 'data' }, rows: { name: 'rows' } };
-    return { line, file: { ...file, 'x-rollcall': KEYS, volumes } };
+    return {
+      line,
+      file: {
+        ...file,
+        'x-rollcall': { ...KEYS, backup: { ...KEYS.backup, repository: this.repository } },
+        volumes,
+      },
+    };
   }
 
   protected override judge(call: EngineCall): string | undefined {

@@ -78,7 +78,8 @@ it('a new configuration replaces the monitor without a warning about its volume'
   simulation.transcript = '';
   await simulation.succeed('deploy 1');
   expect(simulation.transcript).toMatch(/replace +monitor/);
-  expect(simulation.transcript).not.toMatch(/volume|Warning|heartbeat\.test/);
+  expect(simulation.transcript.match(/Warning.*/g)).toEqual(['Warning: the heartbeat goes to another URL.']);
+  expect(simulation.transcript).not.toMatch(/volume|heartbeat\.test/);
 });
 
 it('a long deploy renews its quiet time', async () => {

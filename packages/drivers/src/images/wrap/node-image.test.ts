@@ -206,13 +206,16 @@ it('warns about an earlier wrap whose original is gone', async () => {
   );
 });
 
-it.each(['shop', 'rollcall/runtime'])('warns when %s is built for another architecture', async (name) => {
+it.each([
+  ['shop', 'shop'],
+  ['rollcall/runtime', 'the Rollcall runtime'],
+])('warns when %s is built for another architecture', async (name, title) => {
   const { engine, put } = engineWith({ shop });
   put(name, { config: shop, architecture: 'arm64' });
   const progress = recordedProgress();
   await wrap(engine, 'shop', { ...options, host: { progress } });
   expect(progress.lines.join()).toContain(
-    `Warning: ${name} is built for arm64, but the engine runs on amd64`,
+    `Warning: ${title} is built for arm64, but the engine runs on amd64`,
   );
 });
 
