@@ -190,7 +190,7 @@ function context(): unknown {
     node: { name: 'ha', boot: 'b1' },
     agentPorts: [7946, 7373],
     log: { debug: onDebug, info() {}, warn: print, error: print },
-    cluster: {},
+    cluster: { on() {} },
     queries: { answer() {} },
     services: {
       up: async () => void startHaproxy(),
