@@ -35,9 +35,7 @@ it('runs each engine test either in CI or in one shard', async () => {
 it('keeps each tier within its budget, by the recorded durations', () => {
   expect(estimatedMinutes(CORE)).toBeLessThanOrEqual(BUDGETS.core);
   expect(estimatedMinutes([...CORE, ...SAFETY])).toBeLessThanOrEqual(BUDGETS.ci);
-  // A file that exceeds the budget by itself gets its own shard.
-  const shared = nightlyShards().filter(({ length }) => length > 1);
-  expect(Math.max(...shared.map(estimatedMinutes))).toBeLessThanOrEqual(BUDGETS.shard);
+  expect(Math.max(...nightlyShards().map(estimatedMinutes))).toBeLessThanOrEqual(BUDGETS.shard);
 });
 
 it('runs the unit tests in every tier but the nightly one', () => {
