@@ -22,7 +22,7 @@ export interface SecretsFile {
 }
 
 /**
- * @param file the Compose files on the command line.
+ * @param file the Compose files on the command line
  * @throws CliError `USAGE`, `FILE_UNFIT`
  */
 export async function findSecretsFile(

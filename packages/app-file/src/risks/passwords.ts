@@ -62,7 +62,7 @@ export function passwordRisks({
       readOld(password) && readNew(password) && readOld(password) !== readNew(password) && hasData(directory),
   ).map(({ password, statement }) => ({
     kind: 'change',
-    text: `${password} changes, but the existing database of ${spec.service} does not take it over`,
+    text: `${password} changes, but the existing database of ${spec.service} keeps its current password`,
     advice: [
       'Unless you already have, run this there, with the password in place of NEW:',
       statement(readOld),
