@@ -1,7 +1,9 @@
+import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { KINDS, type RequestRecord } from '@rollcall/churn';
 import { request, Stage, until, untilCalm } from '@rollcall/testkit';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
+import { commandsBelow } from './guide.ts';
 import { removeNamed } from './named.ts';
 import { respondingAt, type SwarmApp } from './swarm-app.ts';
 import { type Machine, untilHostIs, untilManagers, untilNothingRuns } from './swarm-machines.ts';
@@ -97,6 +99,13 @@ async function cutOffDatabaseHost(untilSwarmReacts: () => Promise<void>) {
   return { harmed, ...times };
 }
 
+/** The guide has the manager run this, because Docker's own attempt races with its cleanup of the network. */
+async function runRebootJob(): Promise<void> {
+  const guide = await readFile(new URL('../../../docs/guides/servers/swarm.md', import.meta.url), 'utf8');
+  const lines = commandsBelow(guide, 'Start the database after a reboot').map(({ line }) => line);
+  await one.engine.run('sh', '-ec', lines.join('\n'));
+}
+
 /** After an election, the state of every host is unknown until it has reported to the new leader. */
 async function untilSwarmIsWhole(): Promise<void> {
   await untilManagers(3, one);
@@ -170,6 +179,7 @@ test('the other hosts serve while the manager is down, and its database starts o
     await hosts.untilAllServe();
   };
   expectOnlyInFlight(await hosts.harmedBy(reboot, [two, three]), killedAt);
+  await runRebootJob();
   await until('the database', () => app.run('exec db -- cat /data/starts'), {
     accept: (output) => output === 'start\nstart\nexit 0\n',
   });
@@ -214,7 +224,7 @@ test('with three managers, the first is cut off and returns at the cost of its r
   expectOnlyInFlight(harmed, cutAt);
 });
 
-test('a database whose host boots without a Swarm leader stays stopped, and ps explains how to start it', async () => {
+test('a database whose host boots without a Swarm leader is reported by ps, and started by the reboot job', async () => {
   await untilSwarmIsWhole();
   const starts = await app.succeed('exec db -- cat /data/starts');
   // The others are only paused, because containers that restart together may swap addresses.
@@ -239,7 +249,7 @@ test('a database whose host boots without a Swarm leader stays stopped, and ps e
   await untilSwarmIsWhole();
   await hosts.untilAllServe();
   expect(await app.succeed('ps')).toMatch(/Docker could not start it: .*retry with `rollcall restart db`/);
-  await app.succeed('restart db');
+  await runRebootJob();
   expect(await app.succeed('exec db -- cat /data/starts')).toBe(`start\n${starts}`);
   await app.succeed('deploy');
 });
