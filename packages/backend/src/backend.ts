@@ -7,7 +7,7 @@ import { announcedSettings } from './announced-settings.ts';
 import { AppWatch } from './app-watch.ts';
 import { askBalancers, liveBalancers } from './balancers.ts';
 import { BlockageWatch } from './blockage-watch.ts';
-import { appCheck, checkNode, type Probe } from './check.ts';
+import { appCheck, checkBoot, checkNode, type Probe } from './check.ts';
 import { CrashLoopDetector } from './crash-loop.ts';
 import { Drain } from './drain.ts';
 import { logCheck } from './log-check.ts';
@@ -94,12 +94,15 @@ export class Backend implements RunningRole {
     this.#routes = initialRoutes(routes, before?.routes);
     this.#crashes = new CrashLoopDetector(services);
     if (!before) context.healthy(NOT_CHECKED);
+    let { bootCheck } = config;
     this.#app = new AppWatch({
       before: before?.readiness ?? notReadyYet(Date.now()),
       check: async ({ ready: isReady }, signal) => {
         blockage?.checkBegan();
-        const result =
-          this.#crashes.failure(Date.now()) ?? (await checkNode({ check, port, address, isReady }, signal));
+        const app = { check, port, address, isReady };
+        const own = this.#crashes.failure(Date.now()) ?? (await checkNode(app, signal));
+        const result = own.passed ? await checkBoot(bootCheck, app, signal) : own;
+        if (result.passed) bootCheck = undefined;
         return result.passed && probe ? await probe(signal, { isReady }) : result;
       },
       isWatched: () => check.by === 'http' && blockage?.isActive === true,

@@ -4,7 +4,8 @@ import { createServer as createHttp2Server } from 'node:http2';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { isMachineBusy } from '@rollcall/handler';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { checkApp, checkNode } from './check.ts';
+import { formatBootCheck, parseBootCheck } from './boot-check.ts';
+import { checkApp, checkBoot, checkNode } from './check.ts';
 
 vi.mock('@rollcall/handler', async (original) => ({
   ...(await original()),
@@ -199,4 +200,20 @@ describe('the check of a node', () => {
       problem: `GET / responded with 500 on port ${port}`,
     });
   });
+});
+
+it.each([
+  [502, 60_000, false],
+  [503, 60_000, false],
+  [503, -1, true],
+  [500, 60_000, true],
+  [404, 60_000, true],
+])('a boot check that gets %i, %i ms before it expires, passes: %s', async (status, ms, passed) => {
+  const port = await app(({ headers, url }, response) =>
+    response.writeHead(`${headers.host}${url}` === 'shop.test/a' ? status : 200).end(),
+  );
+  const boot = parseBootCheck(formatBootCheck({ until: Date.now() + ms, host: 'shop.test', path: '/a' }));
+  expect(
+    await checkBoot(boot, { check: { by: 'tcp' }, port, address: undefined, isReady: false }, never),
+  ).toMatchObject({ passed });
 });

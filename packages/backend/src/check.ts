@@ -1,6 +1,7 @@
 import { connect } from 'node:net';
 import { http, isMachineBusy } from '@rollcall/handler';
 import { type Check, endAfter } from '@rollcall/membership';
+import { BOOT_STATUSES, type BootCheck } from './boot-check.ts';
 import type { BackendConfig, StatusRange } from './variables.ts';
 
 /** Apps can use this to keep health checks out of their access logs. */
@@ -127,7 +128,7 @@ const FORWARDED_HTTPS = {
  */
 async function checkHttp(check: HttpCheck, at: Endpoint, signal: AbortSignal): Promise<CheckResult> {
   const { path, method = 'GET', status: wanted = USUAL_STATUS } = check;
-  const send = check.protocol === 'h2c' ? requestHttp2 : requestHttp1;
+  const send = senderFor(check);
   const isWanted = ({ status }: CheckResponse) => status >= wanted.least && status <= wanted.most;
   const rejected = ({ status }: CheckResponse, where = ''): FailedCheck => ({
     passed: false,
@@ -145,6 +146,25 @@ async function checkHttp(check: HttpCheck, at: Endpoint, signal: AbortSignal): P
   const hasPassed = isWanted(forwarded) || (isWanted(direct) && forwarded.status < 500);
   return hasPassed ? PASSED : rejected(forwarded, ' after its redirect to HTTPS');
 }
+
+/** A slow page passes, and so does any other error, which the deploy judges sooner than its ready timeout would. */
+export async function checkBoot(
+  boot: BootCheck | undefined,
+  { check, port, address = LOCALHOST, isReady }: CheckedApp,
+  signal: AbortSignal,
+): Promise<CheckResult> {
+  if (!boot || isReady || check.by !== 'tcp' || Date.now() > boot.until) return PASSED;
+  const request = { ...check, ...boot, by: 'http', method: 'GET' } as const;
+  const response = await senderFor(request)(request, { host: address, port }, FORWARDED_HTTPS, signal);
+  if ('problem' in response || !BOOT_STATUSES.includes(response.status)) return PASSED;
+  return {
+    passed: false,
+    problem: `GET ${boot.path} responded with ${response.status}, unlike the old release`,
+    refused: false,
+  };
+}
+
+const senderFor = ({ protocol }: HttpCheck) => (protocol === 'h2c' ? requestHttp2 : requestHttp1);
 
 function isRedirectToHttps({ status, location = '' }: CheckResponse): boolean {
   return status >= 300 && status <= 399 && /^https:/i.test(location);

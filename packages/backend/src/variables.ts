@@ -20,6 +20,7 @@ import {
   type Route,
   routesProblem,
 } from '@rollcall/membership';
+import { BOOT_CHECK, type BootCheck, parseBootCheck } from './boot-check.ts';
 
 /** With the longest values, 264 of the 512 bytes of tags are left for routes. */
 const CHECK_LENGTH_MAX = 128;
@@ -102,7 +103,7 @@ export function backendVariables(defaults: {
       parse: (text) => fitting('service', text),
       plain: '[A-Za-z0-9][A-Za-z0-9._-]{0,31}',
     }),
-    // The CLI sets these two for every image, including those that contain an earlier runtime.
+    // The CLI sets these three for every image, including those that contain an earlier runtime.
     otherPorts: parsed<readonly number[] | undefined>({
       name: 'X_ROLLCALL_PORTS',
       about: "The app's other TCP ports, on which other containers can call it by name",
@@ -120,6 +121,13 @@ export function backendVariables(defaults: {
       fallback: undefined,
       allowed: 'at most 64 letters, digits, ".", "_" and "-"',
       parse: (text) => fitting('release', text),
+    }),
+    bootCheck: parsed<BootCheck | undefined>({
+      name: BOOT_CHECK,
+      about: 'A request that must not get 502 or 503 before the node becomes ready in a deploy',
+      fallback: undefined,
+      allowed: 'an expiry time in ms since the epoch, a host and a path, separated by spaces',
+      parse: parseBootCheck,
     }),
     routes: parsed<readonly Route[]>({
       name: 'ROLLCALL_ROUTE',
