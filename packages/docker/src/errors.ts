@@ -27,8 +27,12 @@ export class SshError extends Error {
   /** The rest of ssh's output, followed by what to do. One entry per line. */
   readonly advice: readonly string[];
 
-  constructor(message: string, advice: readonly string[]) {
+  /** Set for what is usual with a new server. */
+  readonly lacks: 'host key' | 'docker' | undefined;
+
+  constructor(message: string, advice: readonly string[], lacks?: SshError['lacks']) {
     super(message);
+    this.lacks = lacks;
     this.advice = advice;
   }
 }

@@ -67,6 +67,7 @@ async function requireEngine({ variables, place, otherwise }: NamedEngine): Prom
     'HOST_UNREACHABLE',
     `no engine is responding at ${place}: ${found.why}`,
     found.advice ?? [`Start that engine, or ${otherwise}.`],
+    { cause: found.cause },
   );
 }
 
@@ -126,6 +127,7 @@ interface Problem {
   readonly why: string;
   /** Present if starting the engine would not be enough. */
   readonly advice?: readonly string[];
+  readonly cause?: SshError;
 }
 
 async function connect(variables: DockerVariables): Promise<FoundEngine | Problem> {
@@ -140,7 +142,7 @@ async function connect(variables: DockerVariables): Promise<FoundEngine | Proble
     return { docker, host, variables: { ...variables, DOCKER_HOST: host }, product };
   } catch (error) {
     if (error instanceof NoEngineError) throw error;
-    if (error instanceof SshError) return { why: error.message, advice: error.advice };
+    if (error instanceof SshError) return { why: error.message, advice: error.advice, cause: error };
     const { code, message } = error as NodeJS.ErrnoException;
     const [, socket] = /^unix:\/\/(.+)$/.exec(host) ?? [];
     if (socket !== undefined && code === 'ENOENT') return { why: 'no such socket' };

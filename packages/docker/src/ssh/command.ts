@@ -66,6 +66,22 @@ export function dialArguments(target: SshTarget, options: readonly string[]): st
   ];
 }
 
+/** The arguments that run a script, whatever the user's login shell. ssh takes the first value of an option. */
+export function scriptArguments(target: SshTarget, script: string, hasTerminal: boolean): string[] {
+  const prompts = hasTerminal ? ['-o', 'BatchMode=no', '-o', 'RequestTTY=yes', '-o', 'LogLevel=ERROR'] : [];
+  // A master that outlived the script would keep the user's previous groups.
+  return [
+    ...prompts,
+    ...OPTIONS,
+    '-o',
+    'ControlMaster=no',
+    ...destinationArguments(target),
+    'sh',
+    '-c',
+    shellQuote(script),
+  ];
+}
+
 /** The destination as a user would type it, for commands in messages. */
 export function loginArguments({ host, user, port }: SshTarget): string {
   return `${port ? `-p ${port} ` : ''}${user ? `${user}@` : ''}${host}`;

@@ -22,7 +22,7 @@ export function connectionFailure(target: SshTarget, stderr: string, fallback: s
   const onServer = (script: string) => `  ssh -t ${loginArguments(target)} '${script}'`;
   if (NO_DOCKER.test(stderr)) {
     const script = target.user === 'root' ? INSTALL : `${INSTALL} && ${JOIN_GROUP}`;
-    return new SshError('Docker is not installed on the server', ['Install it:', onServer(script)]);
+    return new SshError('Docker is not installed on the server', ['Install it:', onServer(script)], 'docker');
   }
   const { message, details } = parse(stderr, fallback);
   if (NO_ACCESS.test(stderr)) {
@@ -31,10 +31,12 @@ export function connectionFailure(target: SshTarget, stderr: string, fallback: s
   if (NOT_RUNNING.test(stderr) && target.socket === '') {
     return new SshError(message, ['Start Docker:', onServer('sudo systemctl enable --now docker')]);
   }
-  return new SshError(message, [
-    ...details,
-    `Make sure that \`${ssh} docker version\` works without a prompt.`,
-  ]);
+  const isUnknownHost = /host key verification failed/i.test(stderr) && !/has changed|revoked/i.test(stderr);
+  return new SshError(
+    message,
+    [...details, `Make sure that \`${ssh} docker version\` works without a prompt.`],
+    isUnknownHost ? 'host key' : undefined,
+  );
 }
 
 /** Like `connectionFailure`, but for a session that had already reached the engine. */
