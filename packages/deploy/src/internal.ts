@@ -6,8 +6,10 @@ export { findRuntimeSource, RUNTIME_SOURCE } from './engine/runtime-source.ts';
 export { otherChange } from './execute/change.ts';
 export { ensureHelper, portHolder, removeHelpers } from './execute/helpers.ts';
 export { readRestoreTests, recordRestores } from './features/backups/records.ts';
+export { derivePreviewName } from './features/previews/name.ts';
 export { isRecoveryUnfinished } from './features/recovery/recovery.ts';
 export { withoutRuntime } from './model/container.ts';
+export { DATA_STORE, DATABASE_TARGET, imagesNamed } from './model/data-stores.ts';
 export {
   APP_DIRECTORY,
   LOG_DIRECTORY,

@@ -184,7 +184,7 @@ test('a rollback restores environment, secrets, configs and settings on a machin
   const there = `cd ${elsewhere}/src && rollcall`;
   const releases = await succeed(`${there} releases`);
   expect(releases).toMatch(
-    /^2 \(current\) .* UTC +- +api: environment: VERSION\n +web: environment: ROLLCALL_SET, VERSION, secrets\n +by .*, from docker-compose.yml\n1 /m,
+    /^2 \(current\) .* UTC +- +api: environment: VERSION\n +web: environment: VERSION, settings: response-header, secrets\n +by .*, from docker-compose.yml\n1 /m,
   );
   expect(await succeed(`${there} rollback`)).toContain('runs release 1');
   expect(await get()).toMatchObject({ version: '1', token: 'first$ecret', config: 'one' });

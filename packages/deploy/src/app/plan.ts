@@ -11,7 +11,7 @@ import { acceptsRemoteIpv6, ipv6NetworkName } from '../model/networks.ts';
 import { planSidecars } from '../plan/balancers.ts';
 import { planChanges } from '../plan/changes.ts';
 import type { DesiredApp } from '../plan/desired.ts';
-import { planFiles } from '../plan/files.ts';
+import { createVolume, planFiles } from '../plan/files.ts';
 import { planNetworks, sharingNotes } from '../plan/networks.ts';
 import type { Observed } from '../plan/observed.ts';
 import type { Around, Plan, Planning } from '../plan/planning.ts';
@@ -127,7 +127,7 @@ function preparation(
     ),
     // The containers that have the key may be gone by the time that another needs it.
     ...(specs.length > 0 ? [call('read gossip key', async ({ keyFile }) => keyFile?.())] : []),
-    call('create volumes', ({ engine }) => all(volumes, (volume) => engine.volumes.ensure(volume))),
+    call('create volumes', ({ engine }) => all(volumes, (volume) => createVolume(volume, engine))),
     ...(needsIpv6 ? [call('create IPv6 network', ensureIpv6Network)] : []),
     ...(needsNetwork ? [call('create network', createNetwork)] : []),
   ];

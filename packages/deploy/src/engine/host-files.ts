@@ -1,4 +1,4 @@
-import type { Copy, DataPath } from '../model/copies.ts';
+import type { Copy, DataPath, FileOwner } from '../model/copies.ts';
 
 /** The files on an engine's host that containers mount. The methods throw as those of `Engine` do. */
 export interface HostFiles {
@@ -7,6 +7,8 @@ export interface HostFiles {
   hasData(source: string): Promise<boolean>;
   /** Leaves an existing path as it is. */
   create(data: DataPath): Promise<void>;
+  /** Changes the owner of a volume's top directory. */
+  setOwner?(volume: string, owner: FileOwner): Promise<void>;
   /** Uploads a copy, unless its volume is complete. */
   upload(cluster: string, copy: Copy): Promise<void>;
   /** The volumes of a cluster's copies. */

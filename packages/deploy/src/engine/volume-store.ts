@@ -1,10 +1,13 @@
 import type { Environment } from '../model/container.ts';
+import type { FileOwner } from '../model/copies.ts';
 
 export interface VolumeDefinition {
   readonly name: string;
   readonly driver?: string | undefined;
   readonly driverOptions?: Environment | undefined;
   readonly labels?: Environment | undefined;
+  /** A deploy that creates the volume gives it to this user. */
+  readonly owner?: FileOwner | undefined;
 }
 
 /** The files at the top of a volume. */

@@ -139,7 +139,7 @@ export async function stop(container: FoundContainer, context: DeployContext): P
   if (container.state === 'restarting') await engine.stop(id);
   // A leaving worker may have been killed while no command was waiting for it.
   if (!isLive(container) && !isLeaving(container)) return '';
-  progress.waiting(`${displayName(container)} to finish its requests and stop`);
+  progress.waiting(`${displayName(container)} to finish its requests and stop`, undefined, container.service);
   await runPreStop(container, context);
   await engine.stop(id);
   // The command that waits for a leaving worker may have removed it by now.

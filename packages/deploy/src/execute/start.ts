@@ -26,9 +26,11 @@ async function createOnce(container: DesiredContainer, context: StepContext): Pr
   const { created, filled } = context.journal;
   const inheritedVolumes = filled.get(container.spec.service) ?? {};
   filled.delete(container.spec.service);
-  const id =
-    created.get(container) ??
-    (await create({ ...container, inheritedVolumes, imageId: await context.imageOf(container) }, context));
+  const existing = created.get(container);
+  if (existing !== undefined) return existing;
+  const resolved = { ...container, inheritedVolumes, imageId: await context.imageOf(container) };
+  const deployVariables = await context.watch.responses?.bootCheck(resolved);
+  const id = await create({ ...resolved, ...(deployVariables && { deployVariables }) }, context);
   created.set(container, id);
   return id;
 }

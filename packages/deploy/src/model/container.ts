@@ -104,6 +104,8 @@ export interface DesiredContainer {
   readonly inheritedVolumes?: Readonly<Record<string, string>>;
   /** Maps services to the IDs of the containers whose namespaces or volumes it uses. */
   readonly peers?: Readonly<Record<string, string>>;
+  /** Variables that only concern this deploy, and so are not part of the spec. */
+  readonly deployVariables?: Environment;
   /** Makes it a one-off container, which runs a command instead of the service. */
   readonly oneOff?: OneOff;
   readonly finishing?: Finishing;

@@ -41,3 +41,14 @@ it('keeps a container of a version that did not record the arguments of its entr
   expect(compare({}, recorded)).toEqual([]);
   expect(compare(recorded, {})).toEqual(['entrypoint arguments']);
 });
+
+it('names settings and schedules instead of their variables', () => {
+  const node = (size: string, ROLLCALL_SCHEDULE: string) => ({
+    imageId: 'a',
+    spec: { image: 'a', env: { ROLLCALL_SET: `timeout=5\nmax-body=${size}`, ROLLCALL_SCHEDULE } },
+  });
+  expect(differences(node('1MB', '@daily'), node('2MB', '@hourly'))).toEqual([
+    'settings: max-body',
+    'schedule @daily -> @hourly',
+  ]);
+});

@@ -1,7 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
+import { splitLines } from '@rollcall/service-settings';
 import { abbreviate, INLINE_ITEMS_MAX } from '../support/message.ts';
 import {
   type DesiredContainer,
+  type Environment,
   type FoundContainer,
   type Published,
   type Spec,
@@ -11,6 +13,9 @@ import {
 import { extraDifferences } from './extra-settings.ts';
 import { shortImage } from './release-name.ts';
 import { runSettingsDifferences } from './run-settings.ts';
+import { jobVariables } from './schedule.ts';
+
+const SETTINGS = 'ROLLCALL_SET';
 
 /** Describes how a container differs from the desired one. The result is empty if it is up to date. */
 export function differences(
@@ -23,8 +28,7 @@ export function differences(
   if (spec.image !== image) changes.push(`image ${shortImage(spec.image)} -> ${shortImage(image)}`);
   else if (imageId !== desired.imageId) changes.push(`${spec.image} was rebuilt`);
   else if (runtime && spec.runtime && runtime !== spec.runtime) changes.push('another Rollcall runtime');
-  const variables = changedKeys(spec.env, env);
-  if (variables.length > 0) changes.push(`environment: ${variables.join(', ')}`);
+  changes.push(...describeVariableChanges(spec.env, env));
   if (!isDeepStrictEqual(spec.routes, routes)) changes.push(describeRouteChanges(spec.routes, routes));
   if (spec.service !== service) changes.push(`service ${spec.service} -> ${service}`);
   // Without links, a container reaches every name holder.
@@ -49,6 +53,26 @@ function changedKeys<Value>(
 ): string[] {
   const names = new Set([...Object.keys(before), ...Object.keys(after)]);
   return [...names].filter((name) => before[name] !== after[name]).sort();
+}
+
+/** Settings and a schedule travel in variables whose names the user never wrote. */
+function describeVariableChanges(before: Environment, after: Environment): string[] {
+  const changed = changedKeys(before, after);
+  const schedule = jobVariables.schedule.name;
+  const others = changed.filter((name) => name !== SETTINGS && name !== schedule);
+  const settings = changed.includes(SETTINGS) && changedKeys(settingsIn(before), settingsIn(after));
+  return [
+    others.length > 0 && `environment: ${others.join(', ')}`,
+    settings && `settings${settings.length > 0 ? `: ${settings.join(', ')}` : ' reordered'}`,
+    changed.includes(schedule) && `schedule ${before[schedule] ?? 'none'} -> ${after[schedule] ?? 'none'}`,
+  ].flatMap((each) => each || []);
+}
+
+function settingsIn(env: Environment): Environment {
+  const values = new Map<string, string>();
+  for (const { name, text } of splitLines(env[SETTINGS] ?? ''))
+    values.set(name, `${values.get(name) ?? ''}\n${text}`);
+  return Object.fromEntries(values);
 }
 
 /** Two abbreviated lists could look the same, so long lists are described by their difference. */

@@ -1,3 +1,5 @@
+import type { Engine } from '../engine/engine.ts';
+import type { VolumeDefinition } from '../engine/volume-store.ts';
 import { otherChange } from '../execute/change.ts';
 import { call, type Step } from '../execute/steps.ts';
 import { copiesOf } from '../model/copies.ts';
@@ -28,4 +30,12 @@ export function planFiles(
     operations: [call('create data path', ({ engine }) => engine.hostFiles.create(data))],
   }));
   return [...uploads, ...creations];
+}
+
+/** A volume at a path that the image lacks would belong to root. Otherwise, the engine applies the image's owner later. */
+export async function createVolume(volume: VolumeDefinition, { volumes, hostFiles }: Engine): Promise<void> {
+  const { name, owner } = volume;
+  const needsOwner = owner && !(await volumes.exists(name));
+  await volumes.ensure(volume);
+  if (needsOwner) await hostFiles.setOwner?.(name, owner);
 }

@@ -34,8 +34,9 @@ function clusterStartCommand({ hasAppFile }: Cluster): Text {
   return hasAppFile ? commandLine('deploy') : commandLine('up');
 }
 
-export function otherClusters({ all }: Cluster): string[] {
-  const others = clusterNames(all);
+export function otherClusters({ name, all }: Cluster): string[] {
+  // An interrupted first deploy leaves its lock or its helpers.
+  const others = clusterNames(all).filter((each) => each !== name);
   return others.length > 0 ? [`Existing clusters: ${others.join(', ')}. Choose one with --cluster.`] : [];
 }
 

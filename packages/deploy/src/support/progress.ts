@@ -13,8 +13,9 @@ export interface Progress {
    * Reports what the command is waiting for, until the next report.
    *
    * @param live replaces `what` on a terminal; use it for text that changes too often for a log
+   * @param subject tells concurrent waits apart, so that each keeps its lines on a terminal
    */
-  waiting(what: string, live?: string): void;
+  waiting(what: string, live?: string, subject?: string): void;
   /** Reports that the wait is over. */
   end(): void;
 }

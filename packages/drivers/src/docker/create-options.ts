@@ -52,6 +52,7 @@ export function createOptions(
     ...(hasApp && Hostname !== node && { ROLLCALL_NODE: node }),
     ...(hasApp && spec.extras?.stopSignal && { X_ROLLCALL_STOP_SIGNAL: signalForS6(spec.extras.stopSignal) }),
     ...(hasApp && releaseVariable(container)),
+    ...container.deployVariables,
     ...(hasApp && !('HOSTNAME' in variablesOf(defaults.image)) && hostnameVariable(cluster, container)),
     ...env,
     ...(!plain && serviceVariables(spec)),

@@ -75,6 +75,17 @@ export class DockerHostFiles implements HostFiles {
     });
   }
 
+  async setOwner(volume: string, owner: FileOwner): Promise<void> {
+    await this.#withContainer(
+      `prepare the volume ${volume}`,
+      { Binds: [`${volume}:${MOUNT_POINT}`] },
+      async (container) =>
+        container.putArchive(archive([{ path: MOUNT_POINT, mode: 0o755 }], await this.#idsOf(owner)), {
+          path: '/',
+        }),
+    );
+  }
+
   async upload(cluster: string, { volume, source, entries, owner }: Copy): Promise<void> {
     const mount = {
       Type: 'volume',

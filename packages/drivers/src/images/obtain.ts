@@ -38,6 +38,9 @@ export interface ImageHost {
 /** The ID of an image that a dry run has not obtained. No engine has it. */
 export const DEFERRED_IMAGE = `sha256:${'0'.repeat(64)}`;
 
+/** A line for the plan. */
+export const installText = (image: string) => `install ${image} ${VERSION}`;
+
 /** Records a step that a dry run skips. @returns whether this is a dry run */
 export function defer(image: string, step: string, { deferredImages }: ImageHost): boolean {
   deferredImages?.set(image, step);
@@ -114,7 +117,7 @@ export async function obtainImage(engine: Engine, image: string, host: ImageHost
   const found = buildOf(name, present);
   const wanted = await wantedBuild(name, host);
   if (present && isCurrent(found, wanted)) return present.id;
-  if (defer(image, `install ${image} ${VERSION}`, host)) return DEFERRED_IMAGE;
+  if (defer(image, installText(image), host)) return DEFERRED_IMAGE;
   const problems: string[] = [];
   const id =
     (await pull(engine, name, host, problems)) ??

@@ -1,5 +1,6 @@
 import { CliError, type Engine, type Progress } from '@rollcall/deploy';
 import type { ProgressEvent } from '@rollcall/docker';
+import { timeLeft } from './time-left.ts';
 
 /**
  * Pulls an image and reports the progress.
@@ -17,7 +18,10 @@ export async function tryPull(
   const what = `the pull of ${reference}`;
   const report = (event: ProgressEvent) => {
     download.add(event);
-    progress.waiting(what, download.text === undefined ? what : `${download.text} of ${reference}`);
+    progress.waiting(
+      what,
+      download.text === undefined ? what : `${download.text} of ${reference}${download.left}`,
+    );
   };
   progress.waiting(what);
   try {
@@ -33,6 +37,7 @@ export async function tryPull(
 
 /** Adds up the layers of a pull. The total grows, because the engine reports a layer's size when it starts on it. */
 class Download {
+  readonly #startedAt = performance.now();
   readonly #layers = new Map<string, { current: number; total: number }>();
 
   add({ id = '', status, progressDetail }: ProgressEvent): void {
@@ -44,9 +49,17 @@ class Download {
 
   /** `12/48 MB`; undefined until a download has started. */
   get text(): string | undefined {
-    const layers = [...this.#layers.values()];
-    const megabytes = (key: 'current' | 'total') =>
-      Math.ceil(layers.reduce((sum, layer) => sum + layer[key], 0) / 1e6);
-    return layers.length === 0 ? undefined : `${megabytes('current')}/${megabytes('total')} MB`;
+    const [current, total] = [this.#bytes('current'), this.#bytes('total')].map((each) =>
+      Math.ceil(each / 1e6),
+    );
+    return total ? `${current}/${total} MB` : undefined;
+  }
+
+  get left(): string {
+    return timeLeft(this.#bytes('current') / this.#bytes('total'), performance.now() - this.#startedAt);
+  }
+
+  #bytes(key: 'current' | 'total'): number {
+    return [...this.#layers.values()].reduce((sum, layer) => sum + layer[key], 0);
   }
 }

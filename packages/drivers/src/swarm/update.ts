@@ -14,13 +14,24 @@ import {
   type Operation,
   runSteps,
   type Step,
+  type StepContext,
   suggest,
+  variablesOf,
 } from '@rollcall/deploy';
 import type { SwarmContext } from './context.ts';
 import { convergenceOf } from './convergence.ts';
 import type { SwarmState } from './engine/api.ts';
 import type { Service, ServiceSpec } from './engine/objects.ts';
-import { asContainer, isWanted, nodeName, presentTasks, revisionOf, stateOf } from './engine/tasks.ts';
+import {
+  asContainer,
+  IMAGE_LABEL,
+  isWanted,
+  labelOf,
+  nodeName,
+  presentTasks,
+  revisionOf,
+  stateOf,
+} from './engine/tasks.ts';
 import { isActive } from './model.ts';
 import { findService, nodeSpec } from './services.ts';
 import { untilConverged } from './wait.ts';
@@ -47,7 +58,11 @@ export function serviceUpdate(
     const origin = unfinishedUpdateFrom(current, before);
     const isWritten = needsWrite(spec, current.Spec, origin !== undefined);
     if (origin || isWritten) previous.push(origin ?? current.Spec);
-    return isWritten ? call('update service', () => api.updateService(spec)) : [];
+    return isWritten
+      ? call('update service', async (step) =>
+          api.updateService(await withBootCheck(spec, current.Spec, step)),
+        )
+      : [];
   });
   const step = {
     operations: [...writes, verify],
@@ -63,6 +78,22 @@ export function serviceUpdate(
   });
   const outcome = `${subject} ${previous.length === 1 ? 'was' : 'were'} rolled back.`;
   return { ...step, rollback: { operations: [inverse], subject, outcome }, onInterrupt: [inverse] };
+}
+
+/** A template that keeps its revision must stay as it is, or Swarm would replace its tasks. */
+async function withBootCheck(
+  next: ServiceSpec,
+  current: ServiceSpec,
+  { watch }: StepContext,
+): Promise<ServiceSpec> {
+  const [{ TaskTemplate: template }, spec] = [next, nodeSpec(next)];
+  if (!spec || revisionOf(template) === revisionOf(current.TaskTemplate)) return next;
+  const added = await watch.responses?.bootCheck({ spec, imageId: labelOf(template, IMAGE_LABEL) ?? '' });
+  if (!added) return next;
+  const Env = Object.entries({ ...variablesOf(template.ContainerSpec), ...added }).map((pair) =>
+    pair.join('='),
+  );
+  return { ...next, TaskTemplate: { ...template, ContainerSpec: { ...template.ContainerSpec, Env } } };
 }
 
 /**

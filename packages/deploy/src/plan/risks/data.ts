@@ -1,6 +1,7 @@
 /** The changes after which a service no longer finds its data, or is no longer alone with it. */
 
 import type { FoundContainer, Spec } from '../../model/container.ts';
+import { DATA_STORE, DATABASE_TARGET } from '../../model/data-stores.ts';
 import { repositoryName } from '../../model/image-name.ts';
 import {
   isAnonymous,
@@ -89,23 +90,39 @@ export function mountName(mount: Mount): string {
   return `the ${isAnonymous(mount) ? 'anonymous ' : ''}volume ${mount.source}`;
 }
 
+/** Some images choose their program by such a variable. */
+const ROLE_VARIABLE = /(^|_)(ROLE|MODE|SERVICE|WORKERS?)(_|$)/;
+const SHARED_FILES = /\/(media|uploads?|logs?|static|assets|public|www|attachments)(files)?(\/|$)/;
+
 /** A service that may be a database. */
 export interface Writer extends Pick<DataChange, 'service' | 'before' | 'after'> {
   readonly image: string;
+  readonly spec?: Pick<Spec, 'env' | 'command' | 'entrypoint'>;
   readonly count: number;
   readonly countBefore: number;
 }
 
 /**
  * Describes each volume that gains a second writer from the same image, as after a database was scaled or its definition
- * was copied. Different programs share a volume on purpose.
+ * was copied. Different programs share a volume on purpose, such as an app's server and its worker.
  */
 export function sharedData(writers: readonly Writer[]): string[] {
   const volumes = new Map<string, { source: string; users: Writer[] }>();
   for (const writer of writers) {
     for (const { source, path, isWritable } of writer.after) {
       if (source === undefined || !isWritable) continue;
-      const key = `${source} ${path} ${repositoryName(writer.image)}`;
+      const isDatabase = DATA_STORE.test(writer.image) || DATABASE_TARGET.test(path);
+      if (!isDatabase && SHARED_FILES.test(path)) continue;
+      const { command, entrypoint, env = {} } = (isDatabase ? undefined : writer.spec) ?? {};
+      const role = Object.entries(env).filter(([name]) => ROLE_VARIABLE.test(name));
+      const key = JSON.stringify([
+        source,
+        path,
+        repositoryName(writer.image),
+        command,
+        entrypoint,
+        role.sort(),
+      ]);
       volumes.set(key, { source, users: [...(volumes.get(key)?.users ?? []), writer] });
     }
   }

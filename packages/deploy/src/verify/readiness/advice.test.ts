@@ -19,3 +19,10 @@ it('a variable that advice only names becomes its key, if it has one', () => {
     'Set x-rollcall.check or ROLLCALL_CHECK_HOST.',
   );
 });
+
+it('proposes no value that is already set', () => {
+  const env = { ROLLCALL_PORT: '8000', ROLLCALL_CHECK: '/health' };
+  expect(notReadyAdvice(['responded with 404', 'ECONNREFUSED'], 3_600_000, env).join()).not.toMatch(
+    /8000|health|3600/,
+  );
+});

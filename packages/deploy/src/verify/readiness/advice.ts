@@ -1,4 +1,4 @@
-import type { Spec } from '../../model/container.ts';
+import type { Environment, Spec } from '../../model/container.ts';
 
 /** Advice for a failing health check, by the reason that the node reports. */
 const BY_REASON: readonly (readonly [reason: RegExp, advice: string])[] = [
@@ -12,24 +12,44 @@ const BY_REASON: readonly (readonly [reason: RegExp, advice: string])[] = [
     'The check needs a path that responds with 2xx or 3xx without a login: -e ROLLCALL_CHECK=/health, or ' +
       '-e ROLLCALL_CHECK=tcp to check only the port.',
   ],
+  [/unlike the old release/, 'If that response is intended, add --watch 0.'],
   [/ECONNREFUSED/, 'If the app listens on another port, set it: -e ROLLCALL_PORT=8000.'],
 ];
 
-/** Advice for nodes that were not ready in time. @param reasons why each is not ready */
-export function notReadyAdvice(reasons: readonly string[], readyTimeoutMs: number): string[] {
-  const specific = BY_REASON.filter(([pattern]) => reasons.some((reason) => pattern.test(reason)));
-  const longer = Math.min(3600, Math.max(300, (5 * readyTimeoutMs) / 1000));
+const READY_SECONDS_MAX = 3600;
+
+/**
+ * Advice for nodes that were not ready in time.
+ *
+ * @param reasons why each is not ready
+ * @param env an example that is already set here becomes a placeholder
+ */
+export function notReadyAdvice(
+  reasons: readonly string[],
+  readyTimeoutMs: number,
+  env: Environment = {},
+): string[] {
+  const specific = BY_REASON.filter(([pattern]) => reasons.some((reason) => pattern.test(reason))).map(
+    ([, advice]) =>
+      advice.replace(/(ROLLCALL_\w+)=([\w/.]*\w)/g, (example, name: string, value) =>
+        env[name] === value ? `${name}=${/HOST|PORT/.exec(name) ?? 'PATH'}` : example,
+      ),
+  );
+  if (readyTimeoutMs >= READY_SECONDS_MAX * 1000) return specific;
+  const longer = Math.min(READY_SECONDS_MAX, Math.max(300, (5 * readyTimeoutMs) / 1000));
   return [
-    ...specific.map(([, advice]) => advice),
+    ...specific,
     `If the app needs more time to start, such as for a migration, raise the timeout: --ready-limit ${longer}.`,
   ];
 }
 
 /** Advice for new nodes that are ready, but fail requests. */
-export function badResponsesAdvice(spec: Pick<Spec, 'isFromFile'> | undefined): string {
-  const advice =
-    'If the app only fails while it starts, set ROLLCALL_CHECK to a path that shows when it is ready. ' +
-    'To deploy it regardless of its responses, add --watch 0.';
+export function badResponsesAdvice(spec: Partial<Pick<Spec, 'isFromFile' | 'env'>> | undefined): string {
+  const check = spec?.env?.['ROLLCALL_CHECK'];
+  const remedy = check?.startsWith('/')
+    ? `make ${check} fail until it is ready`
+    : 'set ROLLCALL_CHECK to a path that shows when it is ready';
+  const advice = `If the app only fails while it starts, ${remedy}. To deploy it regardless of its responses, add --watch 0.`;
   return spec?.isFromFile ? asFileKeys(advice) : advice;
 }
 

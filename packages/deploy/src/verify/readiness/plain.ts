@@ -67,7 +67,7 @@ export async function untilPlainReady(
       reason = 'it keeps exiting';
     }
     turn?.report(reason !== undefined);
-    if (reason !== undefined) progress.waiting(`${node} (${reason})`);
+    if (reason !== undefined) progress.waiting(`${node} (${reason})`, undefined, node);
     return reason === undefined && 'ready';
   });
   if (outcome) return outcome;

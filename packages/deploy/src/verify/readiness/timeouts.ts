@@ -1,4 +1,4 @@
-import type { FoundContainer } from '../../model/container.ts';
+import type { Environment, FoundContainer } from '../../model/container.ts';
 import type { CliErrorCode } from '../../model/errors.ts';
 import type { DeployContext } from '../../state/context.ts';
 import { all } from '../../support/async.ts';
@@ -81,8 +81,13 @@ export class WaitTimeouts {
    * Call this at every check.
    *
    * @param lost the nodes that were ready earlier and had to stay ready
+   * @param env the variables of the first node that is not ready
    */
-  exceeded(notReady: readonly NotReady[], lost: readonly NotReady[]): Exceeded | undefined {
+  exceeded(
+    notReady: readonly NotReady[],
+    lost: readonly NotReady[],
+    env?: Environment,
+  ): Exceeded | undefined {
     const rejected = notReady.filter(({ isRejected }) => isRejected);
     const unreached = notReady.filter(({ isUnreachable }) => isUnreachable);
     const rejectedMs = this.#rejected.ms(rejected.length > 0);
@@ -111,6 +116,7 @@ export class WaitTimeouts {
     const advice = notReadyAdvice(
       notReady.map(({ why }) => why),
       this.#readyTimeoutMs,
+      env,
     );
     return { code: 'NOT_READY', message, nodes: notReady, advice };
   }

@@ -25,8 +25,6 @@ import { WatchClock } from './watch-clock.ts';
 
 /** Connecting to a node takes an exec, and over SSH also a session. */
 const CONNECT_AHEAD_MS = 1_500;
-/** The progress line truncates reasons to this length. Errors show them in full. */
-const MAX_REASON = 60;
 
 /** The checks that new nodes must pass without interruption before they replace old ones. */
 export interface Verification extends Watches {
@@ -134,7 +132,11 @@ export async function untilReady(
         completing.length > 0 ? watchMs : forMs,
         clock.now,
       );
-    const exceeded = limits?.exceeded(missing, lost);
+    const exceeded = limits?.exceeded(
+      missing,
+      lost,
+      awaited.find(({ node }) => node === missing[0]?.node)?.spec?.env,
+    );
     if (exceeded) {
       const { code, message, nodes: late, advice } = exceeded;
       const first = awaited.find(({ node }) => node === late[0]?.node);
@@ -145,10 +147,8 @@ export async function untilReady(
         : advice;
       throw new CliError(code, message, { advice: [...reasons, ...log, ...remedies] });
     }
-    progress.waiting(
-      missing.map(({ node, why }) => `${titles.get(node)} (${shortened(why)})`).join(', ') ||
-        `${[...titles.values()].join(', ')} to stay healthy for ${watchMs / 1000} s`,
-    );
+    const lines = progressLines(awaited, missing, watchMs);
+    progress.waiting(lines.join(', '), lines.join('\n'), awaited[0]?.service);
     return false;
   });
   if (!verification?.keepsProgress) progress.end();
@@ -200,10 +200,22 @@ async function check(
   return { missing: notReady(awaited, balancers, own, awaitingRoutes), own, balancers };
 }
 
-/** Leaves out the advice that follows a reason's first sentence. */
-function shortened(why: string): string {
-  const [reason = ''] = why.split('. ');
-  return reason.length > MAX_REASON ? `${reason.slice(0, MAX_REASON - 1)}…` : reason;
+/** One for each service that is not ready. They leave out the advice that follows a reason's first sentence. */
+function progressLines(
+  awaited: readonly FoundContainer[],
+  missing: readonly NotReady[],
+  watchMs: number,
+): string[] {
+  if (missing.length === 0)
+    return [`${awaited.map(displayName).join(', ')} to stay healthy for ${watchMs / 1000} s`];
+  const reasons = new Map(missing.map(({ node, why }) => [node, why.replace(/\s+/g, ' ').split('. ')[0]]));
+  const late = awaited.filter(({ node }) => reasons.has(node));
+  return [...new Set(late.map(({ service }) => service))].map((service) =>
+    late
+      .filter((each) => each.service === service)
+      .map((each) => `${displayName(each)} (${reasons.get(each.node)})`)
+      .join(', '),
+  );
 }
 
 /** The names of the app nodes that are ready now, which must also be ready with a new balancer. */

@@ -1,11 +1,18 @@
 import type { NodeResponses } from '@rollcall/haproxy-handler';
-import { displayName, type FoundContainer, liveBalancers } from '../../model/container.ts';
+import {
+  type DesiredContainer,
+  displayName,
+  type Environment,
+  type FoundContainer,
+  liveBalancers,
+} from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
 import { readNodeResponses } from '../../state/balancer-state.ts';
 import type { Cluster } from '../../state/cluster.ts';
 import type { DeployContext } from '../../state/context.ts';
 import { badResponsesAdvice } from '../readiness/advice.ts';
 import { logExcerpt } from '../readiness/log-excerpt.ts';
+import { bootCheckVariables } from './boot-check.ts';
 import { faultDetails, faultMessage } from './fault-text.ts';
 import { ProbeWatch } from './probe-watch.ts';
 import { judge, type Verdict } from './verdict.ts';
@@ -39,6 +46,11 @@ export class ResponseWatch {
   /** Whether the watch has to go on, even if its time is over. */
   get isUndecided(): boolean {
     return this.#probes.isUndecided || [...this.#verdicts.values()].some((each) => each.isUndecided);
+  }
+
+  /** Call this before a new node is created. @returns variables for it */
+  async bootCheck(next: Pick<DesiredContainer, 'spec' | 'imageId'>): Promise<Environment> {
+    return await bootCheckVariables(next, this.#old, this.#context);
   }
 
   /** Call this before old nodes stop for successors that have not started yet. */

@@ -2,6 +2,7 @@ import { pipeline, type Readable, Transform } from 'node:stream';
 import { constants, createGzip } from 'node:zlib';
 import type { Engine, Progress } from '@rollcall/deploy';
 import type { SavedLayer } from '@rollcall/docker';
+import { timeLeft } from '../time-left.ts';
 
 /** Level 6 takes twice as long, and makes programs only a few percent smaller. */
 const GZIP_LEVEL = 3;
@@ -18,6 +19,7 @@ export class Upload {
   readonly #title: string;
   readonly #host: UploadHost;
   readonly #layers: Set<SavedLayer>;
+  readonly #startedAt = performance.now();
   #readBytes = 0;
   #sentBytes = 0;
 
@@ -58,8 +60,9 @@ export class Upload {
     this.#readBytes += bytes;
     const total = [...this.#layers].reduce((sum, { size }) => sum + size, 1);
     const percent = Math.min(100, Math.floor((100 * this.#readBytes) / total));
+    const left = timeLeft(this.#readBytes / total, performance.now() - this.#startedAt);
     const what = `the transfer of ${this.#title}`;
-    this.#host.progress.waiting(what, `${what}: ${percent}%, ${formatBytes(this.#sentBytes)}`);
+    this.#host.progress.waiting(what, `${what}: ${percent}%, ${formatBytes(this.#sentBytes)}${left}`);
   }
 }
 
