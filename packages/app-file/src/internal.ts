@@ -1,8 +1,11 @@
 /** For Rollcall's own packages. These names may change in any version. */
 
+export { checkServer } from './app/check-server.ts';
 export { deployedRepository, hasOtherRepository } from './backup/deployed.ts';
+export { appFileSchema } from './file/json-schema.ts';
 export { HeadStart } from './images/head-start.ts';
 export { lostVariables } from './init/env-file.ts';
+export { readDowntimes } from './init/init.ts';
 export { findSecretsFile, type SecretsFile } from './init/secrets-file.ts';
 export { EncryptedFile, isEncrypted } from './source/encrypted-file.ts';
 export { EnvEntries, VARIABLE_NAME } from './source/env-entries.ts';

@@ -5,6 +5,7 @@ import * as v from 'valibot';
 import { EXTENSION, engineHost, extensionOf } from './file/extension.ts';
 import { issueProblems } from './file/problems.ts';
 import { Project, type ProjectSession } from './file/project.ts';
+import { referencesIn } from './file/shell-variables.ts';
 import { boolean, mappingAt } from './file/values.ts';
 import { parseWritten } from './file/yaml.ts';
 import { placementProject } from './preview/env-file.ts';
@@ -112,7 +113,7 @@ async function requireIdentityVariables(project: Project): Promise<void> {
   if (!project.unreadable) return;
   const written = project.files.map(({ text }) => identityOf(parseWritten(text)));
   const last = (['name', 'host'] as const).map((key) => written.findLast((each) => each[key])?.[key]);
-  const names = [...new Set(last.join(' ').match(/(?<=\$\{?)\w+/g))];
+  const names = [...new Set(referencesIn(last.join(' ')))];
   if (names.length > 0 && Object.keys(await project.variables(names)).length < names.length)
     throw project.unreadable.withAdvice(`To find the app without that file, set ${names.join(', ')}.`);
 }

@@ -38,7 +38,7 @@ import { dataPaths } from '../mounts/find-data.ts';
 import { balancerSpecs, desiredAppBalancers } from '../specs/balancers.ts';
 import { withServiceNames } from '../specs/service-names.ts';
 import { completeSpec } from '../specs/service-spec.ts';
-import { requireUsableVolumes } from '../specs/volumes.ts';
+import { ownVolumes, requireUsableVolumes } from '../specs/volumes.ts';
 import { builtInWorkloads } from './built-in.ts';
 import type { LoadedApp } from './read-app.ts';
 import { fileRecord } from './record.ts';
@@ -135,7 +135,7 @@ export async function desiredApp(
     ],
     obsolete,
     balancers: desired,
-    volumes: app.volumes.filter(({ isExternal }) => !isExternal),
+    volumes: ownVolumes(app, (service) => fileOwner(service, loaded, images)),
     record: fileRecord(loaded, { next, workloads: targets, balancers: desired }, { cluster, history }, host),
     secrets: new Map([...completed.secrets, ...builtIn.secrets]),
     copies: completed.copies,

@@ -23,6 +23,12 @@ export interface DockerfileFacts {
   readonly ports: readonly number[];
   /** The words of the stage's CMD; empty if it has none. */
   readonly command: string;
+  /** The same for its ENTRYPOINT. */
+  readonly entrypoint: string;
+  /** Its WORKDIR, which is relative if it depends on the base image's. */
+  readonly directory: string;
+  /** Those of its ENV instructions. */
+  readonly environment: ReadonlyMap<string, string>;
   /** The paths that any stage copies from the build context. */
   readonly sources: readonly string[];
 }
@@ -34,7 +40,9 @@ interface Stage {
   readonly copies: CopiedPath[];
   directory: string;
   command: string;
+  entrypoint: string;
   readonly variables: Map<string, string>;
+  readonly environment: Map<string, string>;
 }
 
 /** @param target the name of a stage; the default is the last one */
@@ -57,15 +65,23 @@ export function parseDockerfile(text: string, target?: string): DockerfileFacts 
         baseImage: parent?.baseImage ?? image,
         ports: [...(parent?.ports ?? [])],
         command: parent?.command ?? '',
+        entrypoint: parent?.entrypoint ?? '',
         copies: [...(parent?.copies ?? [])],
         directory: parent?.directory ?? '.',
         variables: new Map(parent?.variables),
+        environment: new Map(parent?.environment),
       });
     } else if (instruction === 'EXPOSE') stage?.ports.push(...words.flatMap(tcpPort));
-    else if (instruction === 'CMD' && stage)
-      stage.command = expandWord(all.join(' '), variables).replace(/^\[|,\s*|\]$/g, ' ');
+    else if (/^(CMD|ENTRYPOINT)$/.test(instruction) && stage)
+      stage[instruction === 'CMD' ? 'command' : 'entrypoint'] = expandWord(all.join(' '), variables).replace(
+        /^\[|,\s*|\]$/g,
+        ' ',
+      );
     else if (instruction === 'ARG' || instruction === 'ENV') {
-      for (const [name, value] of assignments(instruction, words, globals)) variables.set(name, value);
+      for (const [name, value] of assignments(instruction, words, globals)) {
+        variables.set(name, value);
+        if (instruction === 'ENV') stage?.environment.set(name, value);
+      }
     } else if (stage && instruction === 'WORKDIR') stage.directory = pathIn(stage, words.join(' '));
     else if (stage && /^(COPY|ADD)$/.test(instruction)) {
       const paths = words.flatMap((word) => word.replace(/^\[|\]$/g, '').split(',')).filter(Boolean);
@@ -82,8 +98,25 @@ export function parseDockerfile(text: string, target?: string): DockerfileFacts 
       }
     }
   }
-  const { baseImage = '', ports = [], copies = [], command = '' } = stageNamed(target) ?? stages.at(-1) ?? {};
-  return { baseImage, ports: [...new Set(ports)], command, copies, sources };
+  const {
+    baseImage = '',
+    ports = [],
+    copies = [],
+    command = '',
+    entrypoint = '',
+    directory = '.',
+    environment = new Map(),
+  } = stageNamed(target) ?? stages.at(-1) ?? {};
+  return {
+    baseImage,
+    ports: [...new Set(ports)],
+    command,
+    entrypoint,
+    directory,
+    environment,
+    copies,
+    sources,
+  };
 }
 
 function pathIn({ directory }: Stage, path: string): string {

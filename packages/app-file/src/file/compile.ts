@@ -5,6 +5,7 @@ import { CLUSTER_NAME_SYNTAX, isClusterName, withTag } from '@rollcall/deploy';
 import { multiHostRules } from '@rollcall/drivers';
 import type { App, AppService, ImageSource } from './app.ts';
 import { backupProblems } from './backup-problems.ts';
+import { withCalledPorts } from './called-ports.ts';
 import { compileService, hasStaticAddress } from './compile-service.ts';
 import {
   type ClusterExtension,
@@ -35,7 +36,7 @@ export function compileApp(document: unknown): Compiled {
   const compiled = Object.keys(definitions).map((service) =>
     compileService(service, project, jobs.has(service)),
   );
-  const services = compiled.flatMap(({ service }) => service ?? []);
+  const services = withCalledPorts(compiled.flatMap(({ service }) => service ?? []));
   const problems = [
     ...top.problems,
     ...own.problems,

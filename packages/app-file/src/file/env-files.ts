@@ -1,11 +1,12 @@
 /** `x-rollcall.env-file`, and the places where it replaces `.env`. */
+
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { CliError } from '@rollcall/deploy';
 import { readablePath } from '../source/encrypted-file.ts';
 import { type ComposeFile, readComposeFile } from '../source/find-files.ts';
 import { EXTENSION, extensionOf } from './extension.ts';
-import { serviceLayers } from './layers.ts';
+import { type Included, includedProjects, serviceLayers, type WrittenFile } from './layers.ts';
 import { type Mapping, mappingAt } from './values.ts';
 import { OVERRIDE, parseWritten } from './yaml.ts';
 
@@ -61,7 +62,7 @@ interface WrittenProject {
   interpolate(value: { text: string }): Promise<{ text: string }>;
 }
 
-/** The files as they are written, including those that services extend, and each `env_file` in them. */
+/** The files as they are written, with those that they include or extend, and each `env_file` in them. */
 export async function readWritten(project: WrittenProject) {
   const documents: Mapping[] = [];
   const parse = ({ path, text }: ComposeFile) => {
@@ -74,13 +75,15 @@ export async function readWritten(project: WrittenProject) {
   const drop = (service: string) => {
     for (const each of envFiles) if (each.service === service) each.isDropped = true;
   };
-  for (const file of project.files.map(parse)) {
+  const included: Included[] = [];
+  const files = await withIncluded(project.files.map(parse), project.directory);
+  for (const file of files) {
     for (const [service, own] of Object.entries(mappingAt(file.content['services']))) {
       if (own === null || OVERRIDE in mappingAt(own)) drop(service);
       for (const { path, definition } of await serviceLayers(service, file, read, (text) =>
         fill(text, project),
       )) {
-        const directory = path === file.path ? project.directory : dirname(path);
+        const directory = path === file.path ? file.directory : dirname(path);
         const { env_file: written } = definition;
         if (written === null || OVERRIDE in mappingAt(written)) drop(service);
         for (const each of [mappingAt(written)[OVERRIDE] ?? written ?? []].flat())
@@ -93,7 +96,27 @@ export async function readWritten(project: WrittenProject) {
       }
     }
   }
-  return { documents, envFiles };
+  return { documents, envFiles, included };
+
+  async function withIncluded(
+    parents: readonly WrittenFile[],
+    directory: string,
+  ): Promise<(WrittenFile & { directory: string })[]> {
+    const all = [];
+    for (const parent of parents) {
+      // A path with a variable may depend on an included project's own env file.
+      const entries = [parent.content['include'] ?? []]
+        .flat()
+        .filter((entry) => !JSON.stringify(entry).includes('$'));
+      for (const each of includedProjects(entries, directory)) {
+        const unread = each.paths.filter((path) => !included.some(({ paths }) => paths.includes(path)));
+        included.push(each);
+        all.push(...(await withIncluded(await Promise.all(unread.map(read)), each.directory)));
+      }
+      all.push({ ...parent, directory });
+    }
+    return all;
+  }
 }
 
 async function fill(text: string, project: WrittenProject): Promise<string> {
@@ -109,10 +132,14 @@ export async function substitutingFile(project: WrittenProject, substitutes: Sub
     const path = written.startsWith('~') ? written : resolve(directory, written);
     lists.set(service, [...(lists.get(service) ?? []), { ...options, path: substitutes.get(path) ?? path }]);
   }
+  // An included project may build its paths from variables that only it has, so a list without a substitute stays.
+  const replacing = [...lists].filter(([, list]) =>
+    list.some(({ path }) => [...substitutes.values()].includes(String(path))),
+  );
   const merged = (section: string) =>
     Object.assign({}, ...project.files.map((_, index) => documents[index]?.[section]));
   return (
-    envFileOverrides(lists) +
+    envFileOverrides(new Map(replacing)) +
     fileOverrides({ secrets: merged('secrets'), configs: merged('configs') }, substitutes, project.directory)
   );
 }

@@ -40,3 +40,28 @@ export async function serviceLayers(
   }
   return layers;
 }
+
+export const REMOTE_FILE = /:\/\/|^git@/;
+
+/** A local project in `include`. All paths are absolute. */
+export interface Included {
+  readonly paths: readonly string[];
+  readonly directory: string;
+  /** These have the defaults for its variables. */
+  readonly envFiles: readonly string[];
+}
+
+/** @param include the key's value, with its variables filled in */
+export function includedProjects(include: unknown, parent: string): Included[] {
+  const textsOf = (value: unknown) => [value ?? []].flat().map(String);
+  return [include ?? []].flat().map((entry) => {
+    const { path = entry, project_directory: base, env_file: envFiles } = mappingAt(entry);
+    const local = textsOf(path).filter((each) => !REMOTE_FILE.test(each));
+    const directory = resolve(parent, String(base ?? dirname(local[0] ?? '')));
+    return {
+      paths: local.map((each) => resolve(parent, each)),
+      directory,
+      envFiles: textsOf(envFiles ?? resolve(directory, '.env')).map((each) => resolve(parent, each)),
+    };
+  });
+}

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { mergedExtensions, withExtensions } from './merge.ts';
-import { parseResolved } from './yaml.ts';
+import { parseResolved, parseWritten } from './yaml.ts';
 
 const merged = (...texts: string[]) =>
   mergedExtensions(texts.map((text, index) => ({ path: `/app/${index}.yaml`, text })));
@@ -57,4 +57,8 @@ it('a value that looks like a number keeps its text', () => {
     }),
     { numRuns: 300 },
   );
+});
+
+it('tells an empty service from one that is reset', () => {
+  expect(parseWritten('services:\n  web:\n  old: !reset null')).toEqual({ services: { web: {}, old: null } });
 });

@@ -6,7 +6,7 @@ import { decodeText } from '@rollcall/templating/files';
 export type Variables = Readonly<Record<string, string | undefined>>;
 
 /** Stands for the value of a variable that is not set yet. */
-const UNKNOWN = '?';
+export const UNKNOWN = '?';
 
 /** `$NAME`, or a `${…}` that contains no other variable. */
 const INNERMOST = /\$(\w+)|\$\{(\w+)(?:(:?)([-+?])([^$}]*))?\}/g;
@@ -38,7 +38,7 @@ export async function readEnvFile(path: string): Promise<Variables> {
   const text = await readFile(path)
     .then((bytes) => decodeText(bytes, path))
     .catch(() => '');
-  const lines = text.matchAll(/^[ \t]*(?:export[ \t]+)?(\w+)[ \t]*[=:][ \t]*(?:(["'])(.*?)\2|(.*))/gm);
+  const lines = text.matchAll(/^[ \t]*(?:export[ \t]+)?([\w.[\]-]+)[ \t]*[=:][ \t]*(?:(["'])(.*?)\2|(.*))/gm);
   return Object.fromEntries(
     [...lines].map(([, name, , quoted, bare = '']) => [name, quoted ?? bare.replace(/\s#.*/, '').trim()]),
   );

@@ -1,5 +1,15 @@
 /** Parses the YAML of Compose files. */
-import { type Document, isMap, isNode, parseDocument, Scalar, visit } from 'yaml';
+import {
+  type Document,
+  isMap,
+  isNode,
+  isPair,
+  isScalar,
+  type Pair,
+  parseDocument,
+  Scalar,
+  visit,
+} from 'yaml';
 
 /** Marks a mapping, or wraps an `env_file`, with Compose's tag `!override`, which replaces that of an earlier file. */
 export const OVERRIDE = '!override';
@@ -21,8 +31,9 @@ export function parseResolved(yaml: string, isEscaped: boolean): unknown {
 export function parseWritten(yaml: string): unknown {
   const document = parseKeepingText(yaml);
   visit(document, {
-    Pair(_, pair) {
+    Pair(_, pair, ancestors) {
       if (isNode(pair.value) && pair.value.tag === '!reset') pair.value = new Scalar(null);
+      else if (isEmptyService(pair, ancestors)) pair.value = document.createNode({});
       else if (isMap(pair.value) && pair.value.tag === OVERRIDE) pair.value.set(OVERRIDE, true);
       else if (String(pair.key) === 'env_file' && isNode(pair.value) && pair.value.tag === OVERRIDE)
         pair.value = document.createNode({ [OVERRIDE]: pair.value });
@@ -33,6 +44,12 @@ export function parseWritten(yaml: string): unknown {
   } catch {
     return undefined;
   }
+}
+
+/** Unlike `!reset`, it removes nothing. */
+function isEmptyService({ value }: Pair, ancestors: readonly unknown[]): boolean {
+  const keys = ancestors.filter(isPair).map(({ key }) => String(key));
+  return keys.join() === 'services' && (isScalar(value) ? value.value : value) === null;
 }
 
 /** Compose does not quote a string that is too large to be a number in Go, such as the commit `123e4567`. */

@@ -22,6 +22,7 @@ import {
   mayBeHttp,
   ownPort,
   restrictedAddress,
+  servesImagePort,
   tcpRoute,
 } from './service-port.ts';
 import type { Service } from './services.ts';
@@ -52,7 +53,7 @@ export interface Choices {
 }
 
 /**
- * The main service, and the servers and workers that the project builds, become nodes. Whatever is in doubt stays a
+ * The main service, the servers behind a proxy, and what the project builds become nodes. Whatever is in doubt stays a
  * plain container, which behaves as under Compose. In a file that already has nodes, only the main service changes, and
  * only as far as it is specified.
  *
@@ -76,9 +77,9 @@ export function chooseNodes(all: readonly Service[], given: MainService, isForSe
   }
   const isFirstRun = !all.some(({ isNode }) => isNode);
   for (const service of isFirstRun ? apps : []) {
-    const isOwn = service.build || ownPort(service);
+    const isWanted = service.build || ownPort(service) || isProxied(service, all);
     if (
-      !isOwn ||
+      !isWanted ||
       service === main ||
       service === front ||
       service['x-rollcall'] ||
@@ -88,7 +89,7 @@ export function chooseNodes(all: readonly Service[], given: MainService, isForSe
     const port = servesNothing(service, all) ? NO_PORT : knownPort(service, all);
     const why =
       (ownPort(service) ? undefined : whyNotBehind(service, all)) ??
-      (port === undefined ? UNKNOWN_PORT : undefined);
+      (port === undefined && !servesImagePort(service, all) ? UNKNOWN_PORT : undefined);
     if (why) reasons.set(service, why);
     else nodes.push({ service, route: port === NO_PORT ? undefined : portRoute(service), port });
   }
@@ -112,6 +113,9 @@ function chooseMain(
   }
   const main = named ?? (nodes.length > 0 ? guessMain(nodes, false) : guess);
   if (main || !isWanted) return { main };
+  // Some vendors leave `ports` to an override file.
+  const [only, other] = apps.filter((each) => !isWorker(each) && !isScheduler(each) && !whyPlain(each, all));
+  if (only && !other) return { main: only };
   throw new CliError('USAGE', 'no service in the Compose file looks like a web app', {
     advice: `Choose one with --service: ${all.map(({ name }) => name).join(', ')}.`,
   });
@@ -148,7 +152,8 @@ export function whyNotBehind(service: Service, all: readonly Service[]): string 
     ...(service.dockerfile?.ports.map(String) ?? []),
     knownPort(service, all),
   ];
-  const undeclared = calledPorts(service, all).find((port) => !ports.includes(port));
+  // A deploy finds the ports in variables by itself, but not those in a proxy's files.
+  const undeclared = calledPorts(service, all.filter(isProxy)).find((port) => !ports.includes(port));
   if (isScheduler(service)) return 'a scheduler must not run twice during a deploy';
   if (isDiscovered(service))
     return 'a proxy finds its containers through Docker, and would bypass the balancer';
@@ -158,6 +163,18 @@ export function whyNotBehind(service: Service, all: readonly Service[]): string 
   if (address && !isInternal) return `a node would not publish its port on ${address}`;
   if (!declared.every(isTcp)) return 'it uses UDP';
   return undeclared ? `it is called on port ${undeclared}, which it does not expose` : whyPlain(service, all);
+}
+
+function isProxied(service: Service, all: readonly Service[]): boolean {
+  // Some vendors run nginx from their app's image.
+  const proxies = all.filter((each) => isProxy(each) || each.commandLine.includes('nginx'));
+  const isNamed = proxies.some(({ configuration }) => configuration.includes(`//${service.name}`));
+  // The order of their start only counts if the proxy's configuration is unknown.
+  const isUnknown = all.every((each) => !isApp(each, all) || calledPorts(each, proxies).length === 0);
+  return (
+    calledPorts(service, proxies).length > 0 ||
+    (isDependency(service, proxies) && (isNamed || isUnknown) && !isWorker(service))
+  );
 }
 
 /** A worker has no name that others could call. */

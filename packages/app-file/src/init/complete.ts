@@ -1,4 +1,5 @@
 /** Adds Rollcall's keys to the texts of a project's files. It is idempotent. */
+
 import { CliError, DUAL_STACK } from '@rollcall/deploy';
 import { EXTENSION, runsAsNodes } from '../file/extension.ts';
 import { type Mapping, mappingAt } from '../file/values.ts';
@@ -6,6 +7,8 @@ import type { Variables } from '../file/variables.ts';
 import type { Choices, NodeChoice } from './choose-nodes.ts';
 import { closePorts, closeTcpRoutes, staysPublic } from './close-ports.ts';
 import type { Draft } from './draft.ts';
+import { applyFramework } from './frameworks/apply.ts';
+import type { Recognized } from './frameworks/recognize.ts';
 import { hasHttpRoute } from './main-service.ts';
 import { isDiscovered } from './service-kind.ts';
 import { isTcp, mainMapping } from './service-port.ts';
@@ -21,6 +24,9 @@ export interface Additions extends Choices {
   /** Whether the app is being prepared for a server, where only its main service may be public. */
   readonly isForServer: boolean;
   readonly variables: Variables;
+  readonly apps: ReadonlyMap<Service, Recognized>;
+  /** Whether `init` creates the main file. */
+  readonly isNew: boolean;
 }
 
 /** The files that may be edited, by path. */
@@ -44,6 +50,14 @@ export function complete(top: Draft, drafts: Drafts, additions: Additions): void
   placeBalancer(top, additions, wasLocal);
   if (https !== undefined) top.set([EXTENSION, 'https'], String(https));
   for (const node of nodes) addNode(drafts, node);
+  for (const [service, framework] of additions.apps) {
+    const draft = drafts.get(service.home);
+    // A worker would inherit the check and the migration.
+    const isExtended = services.some(
+      (each) => each !== service && each.layers.some((layer) => layer.name === service.name),
+    );
+    if (draft && !service.isNode && !isExtended) applyFramework(draft, service, framework, additions.isNew);
+  }
   const all = [...drafts.values()];
   for (const draft of all) draft.settle();
   for (const service of services.toSorted((one, other) => one.layers.length - other.layers.length)) {

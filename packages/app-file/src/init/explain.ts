@@ -35,15 +35,6 @@ export function explanations({ main, front, nodes, reasons }: Choices, all: read
         'you can remove it and move its route to your app.',
     );
   }
-  const writers = nodes.flatMap(({ service, port }) =>
-    !service.isNode && port !== NO_PORT && writesVolume(service) ? service.name : [],
-  );
-  if (writers.length > 0) {
-    lines.push(
-      `A single node with a writable volume stops before its successor starts, and its requests wait (${writers.join(', ')}). ` +
-        'If two can share the volume, set deploy.update_config.order to start-first.',
-    );
-  }
   if (!main && !front)
     lines.push(
       msg`No service looks like a web app, so none has a route. To add one, run ${suggest('init --service NAME')}.`,
@@ -59,13 +50,8 @@ export function explanations({ main, front, nodes, reasons }: Choices, all: read
   return lines;
 }
 
-function writesVolume({ layers }: Service): boolean {
-  return layers
-    .flatMap(({ definition }) => definition['volumes'] ?? [])
-    .some((each) => /^\w[\w.-]*:(?!.*[:,]ro\b)/.test(String(each)));
-}
-
-export function nodeWarnings({ service, route, port }: NodeChoice, isMain: boolean): Text[] {
+/** @param needsCheck it is the main service, and `init` knows no path for its health check */
+export function nodeWarnings({ service, route, port }: NodeChoice, needsCheck: boolean): Text[] {
   const { name, mappings, isNode, healthcheck } = service;
   if (isNode) return [];
   const [address, closed] = [restrictedAddress(service), route ? undefined : tcpRoute(service)];
@@ -76,7 +62,7 @@ export function nodeWarnings({ service, route, port }: NodeChoice, isMain: boole
       msg`The port of ${name} is unknown. Unless its base image exposes one, run ${suggest(`init --service ${name} --port PORT`)}.`,
     lost.size > 0 && `Only \`docker compose up\` publishes port ${[...lost].join(', ')} of ${name}.`,
     // Servers such as gunicorn open their port before they load the app, so a broken release passes the default check.
-    isMain &&
+    needsCheck &&
       port !== NO_PORT &&
       !healthcheck &&
       `Unless its image has a health check, ${name} receives requests as soon as its port is open. Set x-rollcall.check to a path such as /health.`,
@@ -104,5 +90,19 @@ export function backupHint(services: readonly Service[]): string[] {
   if (entries.length === 0) return [];
   return [
     `To back up your database, add x-rollcall.backup with a repository, a password and \`services: { ${entries.join(', ')} }\`.`,
+  ];
+}
+
+export function storageNote(service: Service): string[] {
+  const { name, build, isNode, mounts } = service;
+  if (
+    !build ||
+    isProxy(service) ||
+    isNode ||
+    mounts.some(({ path, isReadOnly }) => !isReadOnly && path !== build.context)
+  )
+    return [];
+  return [
+    `${name} has no volume, so the files that it writes do not survive a deploy. Add one for SQLite or uploads.`,
   ];
 }

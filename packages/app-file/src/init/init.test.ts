@@ -1,36 +1,12 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are Compose's variables
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+
 import fc from 'fast-check';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { mappingAt } from '../file/values.ts';
-import { type InitOptions, initAppFile } from './init.ts';
+import { init, SERVER } from './test-init.ts';
 import { readData } from './yaml-text.ts';
 
-const SERVER = { host: 'ssh://deploy@example.com' };
-const OMITTED = { host: undefined, https: undefined, service: undefined, route: undefined, port: undefined };
 const PLAIN = { plain: true };
-
-/** Runs `init`, and checks that a second run changes nothing. */
-async function init(text: string, options: Partial<InitOptions> = {}, files: Record<string, string> = {}) {
-  const directory = await mkdtemp(join(tmpdir(), 'rollcall-init-'));
-  onTestFinished(() => rm(directory, { recursive: true }));
-  const all = { 'compose.yaml': text, Dockerfile: 'FROM python\nEXPOSE 8000\n', ...files };
-  for (const [name, content] of Object.entries(all)) {
-    await mkdir(dirname(join(directory, name)), { recursive: true });
-    await writeFile(join(directory, name), content);
-  }
-  const run = () => initAppFile(directory, { file: [], ...OMITTED, ...options });
-  const { notes, warnings } = await run();
-  expect((await run()).edits).toEqual([]);
-  const read = async (name: string) => mappingAt(readData(await readFile(join(directory, name), 'utf8')));
-  const data = await read('compose.yaml');
-  const services = Object.entries(mappingAt(data['services']));
-  const keys = Object.fromEntries(services.map(([name, each]) => [name, mappingAt(each)['x-rollcall']]));
-  return { data, keys, read, output: [...notes, ...warnings].join('\n') };
-}
-
 const services = (...lines: string[]) => ['services:', ...lines].join('\n  ');
 const WEB = 'web: { build: ., ports: [8000:8000] }';
 const ROUTED = { route: '/', port: 8000 };
@@ -201,3 +177,72 @@ it.each([{ profile: ['site'] }, { profile: ['*'] }, { 'env-file': ['site.env'] }
     expect(keys).toEqual({ web: ROUTED });
   },
 );
+
+describe('a ready-made app', () => {
+  it.each([
+    ['fastcgi_pass app:9000;', '', { port: 9000 }],
+    ['proxy_pass http://app/;', '', { port: 80 }],
+    ['', 'healthcheck: { test: "curl http://localhost:8080/up" }', { port: 8080 }],
+    ['', '', {}],
+    ['fastcgi_pass unix:/run/php.sock;', '', undefined],
+  ])('behind nginx with %j and %j gets the keys %j', async (configuration, own, app) => {
+    const text = services(
+      'proxy: { image: nginx, ports: [80:80], depends_on: [app], volumes: [./conf:/etc/nginx/conf.d:ro] }',
+      `app: { image: shop, ${own} }`,
+    );
+    expect((await init(text, SERVER, { 'conf/site.conf': configuration })).keys['app']).toEqual(app);
+  });
+
+  it('gets the route without `ports` if nothing else could', async () => {
+    const text = services('shop: { image: shop }', 'shop-worker: { image: shop }', 'db: { image: postgres }');
+    expect((await init(text, { route: 'a.test' })).keys).toEqual({ shop: { route: 'a.test' } });
+  });
+
+  it('is not confused with its API', async () => {
+    const text = (keys: string) =>
+      services(
+        `shop: { image: shop, ports: [3000:3000], ${keys} }`,
+        'shop-api: { image: api, ports: [80:80] }',
+      );
+    await expect(init(text(''), SERVER)).rejects.toThrow('either shop or shop-api');
+    expect((await init(text('depends_on: [shop-api]'), SERVER)).keys).toEqual({
+      shop: { route: '/', port: 3000 },
+    });
+  });
+});
+
+it.each([
+  ['', 'none'],
+  ['volumes: ["files:/files:ro"]', 'none'],
+  ['volumes: [files:/files]', 'requests wait while it restarts, because it writes to /files'],
+  ['volumes: [files:/files], scale: 2', 'none'],
+  ['volumes: [files:/files], deploy: { update_config: { order: start-first } }', 'none'],
+])('reports the downtime of nodes with %j', async (keys, effect) => {
+  expect((await init(services(`web: { build: ., ${keys} }`, 'db: { image: postgres }'))).downtimes).toEqual([
+    { service: 'web', runsAs: 'nodes', effect },
+    { service: 'db', runsAs: 'container', effect: 'unavailable until its successor has started' },
+  ]);
+});
+
+it.each([true, false, undefined])(
+  'offers HTTPS for a public host, and records the reply %s',
+  async (reply) => {
+    const { data, output } = await init(services(WEB), {
+      ...SERVER,
+      route: 'example.com',
+      offer: async () => reply,
+    });
+    expect(mappingAt(data['x-rollcall'])['https']).toBe(reply);
+    expect(output.includes('without encryption')).toBe(reply === undefined);
+  },
+);
+
+it("warns about development settings in production's variables, without their secrets", async () => {
+  const files = { '.env': 'DEBUG=1\nDB_URL=postgres://app:hunter2@localhost/app' };
+  const { output } = await init('', SERVER, files);
+  expect(output).toMatch(/do not survive a deploy.*DEBUG=1.*localhost in DB_URL/s);
+  expect(output).not.toContain('hunter2');
+  expect((await init('', SERVER, { ...files, '.env.production': 'DEBUG=0' })).output).not.toMatch(
+    /DEBUG=|localhost/,
+  );
+});

@@ -1,25 +1,16 @@
 /** The images, commands and ports that `init` recognizes. What it does not recognize stays as under Compose. */
 
+import { imagesNamed } from '@rollcall/deploy/internal';
+
 /** Matches one of the names as a whole word, which any character but a letter delimits. */
 function words(names: string): RegExp {
   return new RegExp(`(?<![a-z])(${names.trim().split(/\s+/).join('|')})(?![a-z])`, 'i');
 }
 
-/** Matches an image whose repository ends with one of the names. */
-function images(names: string): RegExp {
-  return new RegExp(`(^|/)(${names.trim().split(/\s+/).join('|')})([:@]|$)`);
-}
-
-/** Two containers of these must never run side by side, even if the project builds its own image of them. */
-export const DATA_STORE = images(`
-  postgres postgresql postgis pgvector timescaledb mysql mysql-server mariadb mongo mongodb redis redismod redis-stack
-  valkey memcached rabbitmq elasticsearch opensearch mssql/server azure-sql-edge minio clickhouse(-server)? kafka redpanda
-  zookeeper cassandra cockroach couchdb dynamodb-local etcd influxdb meilisearch nats neo4j qdrant solr typesense weaviate`);
-
 /** The databases for whose backups one word is enough. */
 export const DUMPED = [
-  [images('postgres postgis pgvector'), 'postgres'],
-  [images('mysql mariadb'), 'mysql'],
+  [imagesNamed('postgres postgis pgvector'), 'postgres'],
+  [imagesNamed('mysql mariadb'), 'mysql'],
 ] as const;
 
 /** These give access to data or to the host, often without a password, so they only get a route with --service. */
@@ -28,7 +19,7 @@ export const ADMIN_TOOL = words(`
   kafdrop flower mailhog mailpit mailcatcher maildev smtp4dev portainer dozzle cadvisor prometheus jaegertracing
   localstack selenium ollama`);
 
-export const PROXY = images(`
+export const PROXY = imagesNamed(`
   nginx nginx-unprivileged nginx-proxy nginx-proxy-manager openresty caddy caddy-docker-proxy httpd haproxy varnish
   envoy traefik swag https-portal`);
 
@@ -39,7 +30,7 @@ export const OWN_INIT = words(
 
 export const SCHEDULER = words(`
   beat celerybeat cron crond cronjobs? supercronic schedule scheduler rqscheduler runapscheduler clock clockwork
-  run_huey huey_consumer`);
+  run_huey huey_consumer housekeeping`);
 
 export const WORKER = words(`
   workers? work jobs:work bin/jobs queue:listen consumer consume celery celeryworker rqworker sidekiq resque good_job horizon dramatiq arq`);
@@ -53,8 +44,8 @@ export const SERVER = words(`
 /** The ports that base images expose. */
 export const BASE_PORTS: readonly (readonly [RegExp, number])[] = [
   [/fpm/, 9000],
-  [images('nginx-unprivileged tomcat'), 8080],
-  [images('nginx httpd'), 80],
+  [imagesNamed('nginx-unprivileged tomcat'), 8080],
+  [imagesNamed('nginx httpd'), 80],
   [/[:-]apache/, 80],
 ];
 

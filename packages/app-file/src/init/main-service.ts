@@ -5,6 +5,8 @@ import { isDependency, isProxy, isWorker, whyInFront } from './service-kind.ts';
 import { calledPorts, knownPort, mainMapping, ownPort, restrictedAddress } from './service-port.ts';
 import type { Service } from './services.ts';
 
+const API = /(^|[-_])(api|backend)([-_]|$)/i;
+
 /** @throws CliError `USAGE` */
 export function namedService(name: string, services: readonly Service[]): Service {
   const found = services.find((each) => each.name === name);
@@ -19,7 +21,7 @@ export function hasHttpRoute(service: Service): boolean {
   return service.isNode && /^(?!tcp:)./.test(service['x-rollcall']?.route ?? '');
 }
 
-/** @throws CliError `USAGE` if the guess would make a service public that the file keeps private */
+/** @throws CliError `USAGE` if the guess would make a service public that the file keeps private, or an API instead of its site */
 export function guessMain(apps: readonly Service[], isForServer: boolean): Service | undefined {
   const isPublished = (each: Service) => each.mappings.some(({ target }) => !isDebugPort(target, each));
   const isOpen = (each: Service) => isPublished(each) && restrictedAddress(each) === undefined;
@@ -33,7 +35,7 @@ export function guessMain(apps: readonly Service[], isForServer: boolean): Servi
   const criteria: ((service: Service) => unknown)[] = [
     hasHttpRoute,
     (each) => isProxy(each) && whyInFront(each),
-    (each) => hasWebPort(each) && isOpen(each) && (isInFront(each) || !/^(api|backend)$/.test(each.name)),
+    (each) => hasWebPort(each) && isOpen(each) && (isInFront(each) || !API.test(each.name)),
     (each) => isProxy(each) && isPublished(each) && apps.some((app) => isDependency(app, [each])),
     (each) => isProxy(each) && isOpen(each) && isInFront(each),
     (each) => /^(web|frontend|client)$/.test(each.name) && each.build && isOpen(each),
@@ -51,11 +53,20 @@ export function guessMain(apps: readonly Service[], isForServer: boolean): Servi
   ];
   const sorted = apps.toSorted((one, other) => Number(isOpen(other)) - Number(isOpen(one)));
   const [main] = criteria.flatMap((criterion) => sorted.filter(criterion));
+  const site = sorted.find((each) => looksLikeHttp(each) && !isBacking(each) && !API.test(each.name));
+  if (isForServer && main && site && !isProxy(main) && API.test(main.name) && !isDependency(site, [main]))
+    throw new CliError('USAGE', `either ${site.name} or ${main.name} may be the web app`, {
+      advice: choice(site, main),
+    });
   const rival = sorted.find((each) => isOpen(each) && !isBacking(each));
   if (!(isForServer && main && !main.isNode && restrictedAddress(main) && rival)) return main;
   throw new CliError(
     'USAGE',
     `${main.name} looks like the web app, but is published only on ${restrictedAddress(main)}, unlike ${rival.name}`,
-    { advice: `Choose the one that becomes public: --service ${main.name} or --service ${rival.name}.` },
+    { advice: choice(main, rival) },
   );
+}
+
+function choice(one: Service, other: Service): string {
+  return `Choose the one that becomes public: --service ${one.name} or --service ${other.name}.`;
 }

@@ -1,16 +1,7 @@
 /** Recognizes what a service is for, and whether nodes would behave like its container under Compose. */
+import { DATA_STORE } from '@rollcall/deploy/internal';
 import { nameProblem } from '../file/compile-service.ts';
-import {
-  ADMIN_TOOL,
-  DATA_PORT,
-  DATA_STORE,
-  ONE_OFF,
-  OWN_INIT,
-  PROXY,
-  SCHEDULER,
-  TLS_PORT,
-  WORKER,
-} from './known.ts';
+import { ADMIN_TOOL, DATA_PORT, ONE_OFF, OWN_INIT, PROXY, SCHEDULER, TLS_PORT, WORKER } from './known.ts';
 import type { Service } from './services.ts';
 
 /** These keys concern one particular container, or conflict with Rollcall's runtime. */
@@ -49,16 +40,17 @@ function sharedContainers({ network_mode, pid, ipc, volumes_from }: Service): un
 /** Whether it is enabled, and neither a job, a data store nor an admin tool. */
 export function isApp(service: Service, all: readonly Service[]): boolean {
   const { name, baseImage, mappings, exposed, commandLine } = service;
-  const isJob = all.some(
-    ({ depends_on }) => depends_on?.[name]?.condition === 'service_completed_successfully',
-  );
   const ports = [...mappings, ...exposed];
   const isDataStore =
     [baseImage, name].some((each) => DATA_STORE.test(each)) ||
     /^(db|database)$/.test(name) ||
     (ports.length > 0 && ports.every(({ target }) => DATA_PORT.test(target)));
   const isAdminTool = ADMIN_TOOL.test(`${name} ${baseImage}`) || /\bflower\b/.test(commandLine);
-  return service.isEnabled && !isJob && !isDataStore && !isAdminTool;
+  return service.isEnabled && !isJob(service, all) && !isDataStore && !isAdminTool;
+}
+
+export function isJob({ name }: Service, all: readonly Service[]): boolean {
+  return all.some(({ depends_on }) => depends_on?.[name]?.condition === 'service_completed_successfully');
 }
 
 export function isProxy({ baseImage }: Service): boolean {
@@ -67,12 +59,14 @@ export function isProxy({ baseImage }: Service): boolean {
 
 /** Why a service must receive its clients' connections itself, rather than as HTTP from a balancer. */
 export function whyInFront(service: Service): string | undefined {
-  const { mappings, volumes, network_mode: mode, configuration } = service;
+  const { mappings, mounts, network_mode: mode, configuration } = service;
   const hasTls = mappings.some(({ target, published }) => TLS_PORT.test(target) || published === '443');
   if (hasTls) return 'it terminates TLS';
   if (!isProxy(service)) return undefined;
   if (mode === 'host') return "it listens on the host's network";
-  const discovers = /docker\.sock|providers\.docker/i.test(`${volumes} ${configuration}`);
+  const discovers = /docker\.sock|providers\.docker/i.test(
+    `${mounts.map(({ source }) => source)} ${configuration}`,
+  );
   return discovers && mappings.length > 0 ? 'it finds its backends through Docker' : undefined;
 }
 

@@ -1,5 +1,7 @@
 /** Finds the port on which a service listens. */
+
 import { DEFAULT_SERVICE } from '@rollcall/deploy';
+import { portsIn } from '../file/called-ports.ts';
 import { isPublic, type PortMapping } from '../file/port-mapping.ts';
 import { OWN_PORTS } from '../specs/service-spec.ts';
 import { BASE_PORTS, DATA_PORT, isDebugPort, NOT_HTTP_PORT, SERVER, TLS_PORT, WEB_PORT } from './known.ts';
@@ -9,6 +11,8 @@ import type { Service } from './services.ts';
 /** As in `--bind 0.0.0.0:8000`, `-b :8000` and `--port=8000`. */
 const LISTEN_ADDRESS = /(?:0\.0\.0\.0:|\[::\]:|[\s=]0?:|\s--port[\s=])(\d{2,5})\b/;
 
+const SOCKET = /unix:|\.sock\b/;
+
 /** Undefined unless the files show it: a node with a wrong port never becomes ready. */
 export function knownPort(service: Service, all: readonly Service[]): string | undefined {
   const target = (mapping?: PortMapping) => mapping?.written.target.replace(/^(\d+)-\d+$/, '$1');
@@ -17,23 +21,43 @@ export function knownPort(service: Service, all: readonly Service[]): string | u
   if (published && !isDebugPort(published.target, service)) return target(published);
   const [called] = calledPorts(service, all);
   const proxies = all.filter((each) => isProxy(each) && isDependency(service, [each]));
-  const usesSocket = /unix:|\.sock\b/.test([command, ...proxies.map((each) => each.configuration)].join());
+  const usesSocket = SOCKET.test([command, ...proxies.map((each) => each.configuration)].join());
   if (called || usesSocket) return called;
   // Earlier commands of a script wait for other services' ports.
   const last = command.split(/&&|;|\s--\s/).at(-1) ?? '';
   const listened = SERVER.test(last) || last.includes('0.0.0.0') ? LISTEN_ADDRESS.exec(last)?.[1] : undefined;
-  return target(service.exposed.find(isTcp)) ?? listened ?? imagePort(service, all)?.toString();
+  return (
+    target(service.exposed.find(isTcp)) ??
+    listened ??
+    imagePort(service, all)?.toString() ??
+    impliedPort(service, proxies)
+  );
+}
+
+/** The port in a health check's URL, or the default of a proxy's URL that has none. */
+function impliedPort({ name, healthcheck }: Service, proxies: readonly Service[]): string | undefined {
+  const urls = proxies.flatMap(
+    ({ configuration }) => configuration.match(/http:\/\/[\w.-]+(?=[/;\s])/g) ?? [],
+  );
+  return urls.includes(`http://${name}`)
+    ? '80'
+    : /http:\/\/(?:localhost|127\.0\.0\.1):(\d+)/.exec(JSON.stringify(healthcheck ?? ''))?.[1];
+}
+
+/** Whether a ready-made image runs its own server, whose port a deploy finds in the image. */
+export function servesImagePort(service: Service, all: readonly Service[]): boolean {
+  return (
+    !service.build &&
+    !service.commandLine &&
+    !all.some((each) => isProxy(each) && SOCKET.test(each.configuration))
+  );
 }
 
 /** The ports in addresses such as `api:5000`, in other services' variables and in a proxy's configuration. */
 export function calledPorts(service: Service, all: readonly Service[]): string[] {
-  const names = [service.name, service['container_name'] ?? []]
-    .flat()
-    .map((each) => String(each).replace(/\W/g, '\\$&'));
-  const address = new RegExp(`(?<![\\w.-])(?:${names.join('|')}):(\\d{2,5})(?![\\w@.:])`, 'g');
   const callers = all.filter((each) => each !== service && each.isEnabled);
   const text = [...callers.filter(isProxy), ...callers].map(({ configuration }) => configuration).join('\n');
-  return [...new Set([...text.matchAll(address)].flatMap(([, port]) => port ?? []))];
+  return portsIn(text, [service.name, service['container_name'] ?? []].flat().map(String));
 }
 
 /** An image's port means nothing to a service that runs something else in it. */

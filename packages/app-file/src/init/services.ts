@@ -2,14 +2,16 @@
  * Reads the services of a project, across override files, `include` and `extends`. Unlike `docker compose config`, it
  * knows where each key is written, and works before the variables are set.
  */
-import { dirname, resolve } from 'node:path';
+
+import { dirname, posix, resolve } from 'node:path';
 import { type BuildFacts, readBuild } from '../dockerfile/build-context.ts';
 import { type ComposeService, parseService } from '../file/compose-services.ts';
+import type { Substitutes } from '../file/env-files.ts';
 import { EXTENSION, extensionOf, runsAsNodes } from '../file/extension.ts';
-import { type Layer, serviceLayers, type WrittenFile } from '../file/layers.ts';
+import { includedProjects, type Layer, serviceLayers, type WrittenFile } from '../file/layers.ts';
 import { type PortMapping, readPort } from '../file/port-mapping.ts';
 import { isMapping, type Mapping, mappingAt } from '../file/values.ts';
-import { interpolate, type Variables } from '../file/variables.ts';
+import { interpolate, readEnvFile, UNKNOWN, type Variables } from '../file/variables.ts';
 import { readConfiguration } from './configuration.ts';
 import { PROXY } from './known.ts';
 import { parseSource, readSource, type Source } from './sources.ts';
@@ -32,8 +34,21 @@ export interface Service extends ComposeService {
   readonly baseImage: string;
   /** Its `entrypoint` and `command`; empty if it runs those of its image. */
   readonly commandLine: string;
+  readonly mounts: readonly Mounted[];
+  /** Those of its Dockerfile, its env files and its `environment`, without the ones that lack a value. */
+  readonly variables: Variables;
   /** All text in which it may name the services that it calls. */
   readonly configuration: string;
+}
+
+/** An entry of `volumes`. */
+interface Mounted {
+  /** Empty for an anonymous volume. */
+  readonly source: string;
+  /** The absolute source of a bind mount. */
+  readonly path: string | undefined;
+  readonly target: string;
+  readonly isReadOnly: boolean;
 }
 
 type ParsedSource = Source & WrittenFile;
@@ -51,10 +66,12 @@ export class ServiceReader {
   readonly sources = new Map<string, ParsedSource>();
   readonly #variables: Variables;
   readonly #profiles: readonly string[];
+  readonly #substitutes: Substitutes;
   readonly #fill = (text: string) => interpolate(text, this.#variables);
   readonly #read = async (path: string) => this.sources.get(path) ?? this.#add(await readSource(path));
 
-  constructor(variables: Variables, profiles: readonly string[] | undefined) {
+  constructor(variables: Variables, profiles: readonly string[] | undefined, substitutes: Substitutes) {
+    this.#substitutes = substitutes;
     this.#variables = variables;
     this.#profiles = profiles ?? variables['COMPOSE_PROFILES']?.split(',').map((each) => each.trim()) ?? [];
   }
@@ -90,13 +107,11 @@ export class ServiceReader {
 
   async #withIncluded(file: ProjectFile): Promise<ProjectFile[]> {
     const included: ProjectFile[] = [];
-    for (const entry of listOf(this.#filled(file.content['include']))) {
-      const { path: given = entry, project_directory: base } = mappingAt(entry);
-      const local = listOf(given)
-        .map(String)
-        .filter((each) => !/:\/\/|^git@/.test(each));
-      const directory = resolve(file.directory, String(base ?? dirname(local[0] ?? '')));
-      for (const path of local.map((each) => resolve(file.directory, each))) {
+    for (const { paths, directory } of includedProjects(
+      this.#filled(file.content['include']),
+      file.directory,
+    )) {
+      for (const path of paths) {
         if (!this.sources.has(path))
           included.push(...(await this.#withIncluded({ ...(await this.#read(path)), directory })));
       }
@@ -120,8 +135,14 @@ export class ServiceReader {
     const baseImage = dockerfile?.baseImage || image;
     const commandLine = [merged['entrypoint'], merged['command']].flatMap(listOf).join(' ');
     const copied = dockerfile?.sources.map((each) => resolve(directory, build?.context ?? '', `./${each}`));
-    const proxyFiles = PROXY.test(baseImage) ? [...listOf(merged['volumes']), ...(copied ?? [])] : [];
-    const texts = await readConfiguration(listOf(merged['env_file']).map(String), proxyFiles.map(String));
+    const mounts = listOf(merged['volumes']) as Mounted[];
+    const envFiles = listOf(merged['env_file']).map(
+      (path) => this.#substitutes.get(String(path)) ?? String(path),
+    );
+    const proxyFiles = PROXY.test(baseImage)
+      ? [...mounts.flatMap(({ path }) => path ?? []), ...(copied ?? [])]
+      : [];
+    const texts = await readConfiguration(envFiles, proxyFiles);
     return {
       ...service,
       name,
@@ -134,8 +155,23 @@ export class ServiceReader {
       dockerfile,
       baseImage,
       commandLine,
+      mounts,
+      variables: Object.assign(
+        Object.fromEntries(dockerfile?.environment ?? []),
+        ...(await Promise.all(envFiles.map(readEnvFile))),
+        this.#environment(merged['environment']),
+      ),
       configuration: [commandLine, ...texts, ...listOf(merged['environment'])].join('\n'),
     };
+  }
+
+  #environment(pairs: unknown): Variables {
+    const entries = listOf(pairs).map((pair) => {
+      const [name = '', ...parts] = String(pair).split('=');
+      const value = parts.join('=') || this.#variables[name];
+      return [name, value === UNKNOWN ? undefined : value];
+    });
+    return Object.fromEntries(entries);
   }
 
   /** https://docs.docker.com/reference/compose-file/merge/ */
@@ -164,15 +200,22 @@ export class ServiceReader {
   }
 }
 
-/** Gives a key with several syntaxes one of them. Of `volumes` and `env_file`, only the absolute sources remain. */
+/** Gives a key with several syntaxes one of them. Of `env_file`, only the absolute paths remain. */
 function normalized(key: string, value: unknown, directory: string): unknown {
   const absolute = (path: unknown) => resolve(directory, String(path));
   if (key === 'env_file') return listOf(value).map((each) => absolute(mappingAt(each)['path'] ?? each));
   if (key === 'volumes') {
-    const sources = listOf(value).map(
-      (each) => mappingAt(each)['source'] ?? /^.+?(?=:\/)/.exec(String(each)),
-    );
-    return sources.filter((each) => /^[./]/.test(String(each))).map(absolute);
+    return listOf(value).map((each): Mounted => {
+      const [, from = '', to, options = ''] = /^(?:(.+?):(?=\/))?([^:]*):?(.*)/.exec(String(each)) ?? [];
+      const { source = from, target = to, read_only: isReadOnly = /\bro\b/.test(options) } = mappingAt(each);
+      const path = /^[./]/.test(String(source)) ? absolute(source) : undefined;
+      return {
+        source: String(source),
+        path,
+        target: posix.resolve('/', String(target)),
+        isReadOnly: isReadOnly === true,
+      };
+    });
   }
   if (key === 'build' && value) {
     const build = mappingAt(isMapping(value) ? value : { context: value });

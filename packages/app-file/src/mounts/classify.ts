@@ -1,5 +1,7 @@
 /** How `init` tells configuration, data and development sources apart. */
+
 import { posix } from 'node:path';
+import { DATABASE_TARGET } from '@rollcall/deploy/internal';
 import type { Kind } from '../file/mount-keys.ts';
 
 /** What a mounted path looks like on this machine. */
@@ -21,8 +23,6 @@ export interface Use {
   readonly isReadOnly: boolean;
 }
 
-const DATABASE_TARGET =
-  /^\/(var\/lib\/(postgresql(\/.*)?|mysql|mongodb|redis|rabbitmq|clickhouse|influxdb2?|grafana)|data\/(config)?db|bitnami\/\w+|var\/opt\/mssql)$/;
 const DATABASE_FILE = /^(PG_VERSION|ibdata1|WiredTiger|dump\.rdb|appendonlydir)$/;
 const DATA_FILE = /(\.(db|sqlite3?|rdb|aof|log)|(^|\/)acme\.json)$/i;
 const DATA_NAME =

@@ -13,11 +13,12 @@ import {
   filesIn,
   readWritten,
 } from '../file/env-files.ts';
+import { REMOTE_FILE } from '../file/layers.ts';
 import type { Project } from '../file/project.ts';
 import { hiddenVariables, unset } from '../file/shell-variables.ts';
 import { ownVariables, PREVIEW_ENV_FILE, placementProject, readEnvFile } from './env-file.ts';
 import { previewUrl } from './routes.ts';
-import { placeholders, placementVariables, serviceVariables } from './variables.ts';
+import { includedDefaults, placeholders, placementVariables, serviceVariables } from './variables.ts';
 
 export interface Preview extends PreviewId {
   readonly project: Project;
@@ -52,15 +53,19 @@ async function openPreview(production: Project, id: PreviewId, override: string)
     placementProject(production, id.name),
     readEnvFile(production),
   ]);
-  const { documents, envFiles } = await readWritten(placement);
+  const { documents, envFiles, included } = await readWritten(placement);
   const services = [...new Set(envFiles.map(({ service }) => service))];
   production.reject([
     ...documents
-      .filter((document) => document['include'])
+      .filter(({ include = [] }) =>
+        JSON.stringify(include)
+          .split('"')
+          .some((each) => REMOTE_FILE.test(each) || each.includes('$')),
+      )
       .map(() => ({
         path: ['include'],
         reason:
-          'is not supported in a preview, because an included project reads its own .env: use --file or extends',
+          'must have local paths without variables, so that a preview can replace the included env files',
       })),
     ...(envFile ? [] : services).map((service) => ({
       path: ['services', service, 'env_file'],
@@ -86,11 +91,13 @@ async function openPreview(production: Project, id: PreviewId, override: string)
   const ownEnvFile = envFile?.path ?? join(production.directory, PREVIEW_ENV_FILE);
   const text = envFileOverrides(new Map(services.map((each) => [each, [ownEnvFile]])));
   await writeFile(override, text);
+  Object.assign(variables, await includedDefaults(included, open));
   // Only Compose can resolve the routes and the paths of the secrets.
   const { document } = await readDocument(await open(), id.cluster).catch(explainMissingVariable);
   const replaced = [
     join(production.directory, '.env'),
     ...production.envSources,
+    ...included.flatMap((each) => each.envFiles),
     ...allNamedEnvFiles(production.files),
     ...(await pathsIn(production, envFiles)),
   ];

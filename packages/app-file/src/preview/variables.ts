@@ -1,8 +1,11 @@
 /** Decides which of production's variables a preview sees. */
 
 import { EXTENSION, extensionOf } from '../file/extension.ts';
+import type { Included } from '../file/layers.ts';
+import type { Project } from '../file/project.ts';
 import { hiddenVariables, referencesIn } from '../file/shell-variables.ts';
 import { isMapping, type Mapping, mappingAt } from '../file/values.ts';
+import { readEnvFile } from '../file/variables.ts';
 
 /** Removes the keys that a preview does not have, and whose values are secrets. */
 export function withoutProductionKeys(document: unknown): Mapping {
@@ -53,4 +56,15 @@ export function serviceVariables(documents: readonly Mapping[], envFile: string)
   // The default of a preview's own variable only applies in production.
   const used = text.replace(/\$\{PREVIEW_(HOST|URL):?-[^}"\\]*/g, '');
   return hiddenVariables([JSON.parse(used)], envFile).filter((name) => !assigned.includes(name));
+}
+
+/** Compose always reads the env files of an included project, so empty values mask those that the preview does not set. */
+export async function includedDefaults(
+  included: readonly Included[],
+  open: () => Promise<Project>,
+): Promise<Record<string, string>> {
+  const files = await Promise.all(included.flatMap(({ envFiles }) => envFiles).map(readEnvFile));
+  const names = [...new Set(files.flatMap(Object.keys))].filter((name) => !/^(COMPOSE|DOCKER)_/.test(name));
+  const own = names.length > 0 ? await (await open()).variables(names) : {};
+  return Object.fromEntries(names.filter((name) => !(name in own)).map((name) => [name, '']));
 }

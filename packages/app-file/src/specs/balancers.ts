@@ -41,6 +41,7 @@ import type { Problem } from '../file/problems.ts';
 import type { Project } from '../file/project.ts';
 import { balancerVolumes, DEFAULT_BALANCER_IMAGE, withConnectivity } from '../settings/balancers.ts';
 
+export const PORT_ADVICE = `Free the port, or set another one under ${EXTENSION}: http, https-port, stats or route.`;
 /** A server's loopback address would be of no use to anyone. */
 const SERVER_DEFAULTS = { bind: '0.0.0.0', http: 80 };
 
@@ -95,8 +96,7 @@ export async function balancerSpecs(
     );
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
-    const advice = `Free the port, or set another one under ${EXTENSION}: http, https-port, stats or route.`;
-    throw new CliError(error.code, error.message.replaceAll('--', ''), { advice, cause: error });
+    throw new CliError(error.code, error.message.replaceAll('--', ''), { advice: PORT_ADVICE, cause: error });
   }
 }
 

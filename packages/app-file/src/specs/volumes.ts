@@ -5,10 +5,12 @@ import {
   CliError,
   type Cluster,
   type EngineContainer,
+  type FileOwner,
   ONE_OFF_LABEL,
   parseComposeOrigin,
   type ServiceKey,
   serviceContainers,
+  type VolumeDefinition,
   writtenSources,
 } from '@rollcall/deploy';
 import { isRunning } from '@rollcall/drivers';
@@ -65,4 +67,23 @@ function rejectOtherWriter(
       },
     );
   }
+}
+
+/** The volumes that a deploy creates. An ordinary one gets the user of the nodes that write to it. */
+export function ownVolumes(
+  { volumes, services }: App,
+  ownerOf: (service: string) => FileOwner | undefined,
+): VolumeDefinition[] {
+  return volumes
+    .filter(({ isExternal }) => !isExternal)
+    .map((volume) => {
+      const { name, driver = 'local', driverOptions } = volume;
+      const writer = services.find(
+        ({ role, count, spec }) =>
+          role === 'backend' && count > 0 && writtenSources(spec.volumes).includes(name),
+      );
+      return writer && driver === 'local' && !driverOptions
+        ? { ...volume, owner: ownerOf(writer.service) }
+        : volume;
+    });
 }

@@ -1,0 +1,40 @@
+/** What clients notice when a deploy replaces a service. */
+
+import { NO_PORT } from '@rollcall/deploy';
+import { sourceKey } from '../file/mount-keys.ts';
+import { mappingAt } from '../file/values.ts';
+import { isJob } from './service-kind.ts';
+import type { Service } from './services.ts';
+
+export interface Downtime {
+  readonly service: string;
+  readonly runsAs: 'nodes' | 'container' | 'job';
+  readonly effect: string;
+}
+
+/** @param mounts `x-rollcall.mounts` */
+export function downtimes(services: readonly Service[], mounts: unknown): Downtime[] {
+  return services
+    .filter(({ isEnabled }) => isEnabled)
+    .map((each) => {
+      const { name: service, isNode } = each;
+      if (isNode) return { service, runsAs: 'nodes', effect: nodeEffect(each, mounts) };
+      if (isJob(each, services)) return { service, runsAs: 'job', effect: 'none' };
+      return { service, runsAs: 'container', effect: 'unavailable until its successor has started' };
+    });
+}
+
+function nodeEffect(service: Service, decisions: unknown): string {
+  const { replicas = service['scale'], update_config: update } = mappingAt(service['deploy']);
+  const { port, schedule } = mappingAt(service['x-rollcall']);
+  const written = service.mounts.find(({ source, isReadOnly }) => {
+    const decision = mappingAt(decisions)[sourceKey(source)];
+    return (
+      !isReadOnly && !/^(config|development)$/.test(String(mappingAt(decision)[service.name] ?? decision))
+    );
+  });
+  const { order = written && !(Number(replicas) > 1) ? 'stop-first' : 'start-first' } = mappingAt(update);
+  if (order !== 'stop-first' || schedule) return 'none';
+  const reason = written ? `, because it writes to ${written.target}` : '';
+  return `${port === NO_PORT ? 'jobs' : 'requests'} wait while it restarts${reason}`;
+}
