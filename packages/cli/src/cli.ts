@@ -3,7 +3,7 @@ import { withDefaults } from '@rollcall/drivers/internal';
 import { commandName } from './commands/command.ts';
 import { findCommand } from './commands/index.ts';
 import type { CustomHost, Host } from './host.ts';
-import { clearLine } from './output/terminal-progress.ts';
+import { clearLiveLines } from './output/terminal-progress.ts';
 import { createPaint } from './output/text.ts';
 import { parseCommandLine } from './parser/parse.ts';
 import { runCommand } from './parser/run.ts';
@@ -42,7 +42,7 @@ export function report(
   suggestions = new Suggestions(words),
 ): number {
   const paint = createPaint(stderr);
-  clearLine(stderr);
+  clearLiveLines(stderr);
   if (!(error instanceof CliError)) {
     const details = error instanceof Error ? (error.stack ?? error.message) : String(error);
     stderr.write(`${paint('red', 'rollcall: internal error, please report it:')}\n${details}\n`);

@@ -1,8 +1,15 @@
 /** Connects a command in a container to this process's streams, terminal and signals. */
+
 import { spawnSync } from 'node:child_process';
 import { Writable } from 'node:stream';
 import { ReadStream, WriteStream } from 'node:tty';
-import { type AttachedProcess, CliError, CommandExit, type ExecOptions } from '@rollcall/deploy';
+import {
+  type AttachedProcess,
+  CliError,
+  type Cluster,
+  CommandExit,
+  type ExecOptions,
+} from '@rollcall/deploy';
 import type { Host } from '../host.ts';
 import { containerOptions } from '../options/container-options.ts';
 import { flag, type Option, pairs, type ValuesOf } from '../options/options.ts';
@@ -29,6 +36,11 @@ export const attachOptions = {
   user: containerOptions.user,
   'no-tty': flag({ description: 'Do not allocate a terminal', alias: 'T' }),
 };
+
+/** Shows on a terminal that a command runs on a server, since its prompt looks the same as in development. */
+export function printPlace(container: string, { name, engine }: Cluster, { stderr }: Host): void {
+  if (stderr.isTTY && !engine.isLocal) stderr.write(`Running in ${container} of ${name} at ${engine.host}\n`);
+}
 
 /**
  * Runs a command until it exits. It gets a terminal if stdin and stdout are terminals.

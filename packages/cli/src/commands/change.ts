@@ -2,6 +2,8 @@
 
 import {
   type Announcement,
+  all,
+  BACKUP_IMAGE,
   type CheckedPlan,
   type Cluster,
   checkedPlan,
@@ -11,10 +13,12 @@ import {
   type DriverContext,
   executeMonitored,
   History,
+  ownName,
   type Risk,
   type RolloutOptions,
   storageWarnings,
 } from '@rollcall/deploy';
+import { installText } from '@rollcall/drivers/internal';
 import { post } from '@rollcall/monitor';
 import { planText, risksText } from '../output/plan-text.ts';
 import { createPaint } from '../output/text.ts';
@@ -70,7 +74,9 @@ export async function change(
 
   let { plan, risks } = await assess(request, context);
   const heading = `Plan for ${cluster.name} at ${cluster.engine.host}${source ? `, from ${source}` : ''}:`;
-  const transfers = images?.transfers ?? [...(deferredImages?.values() ?? [])];
+  const transfers = images
+    ? [...(await ownTransfers(plan, cluster)), ...images.transfers]
+    : [...(deferredImages?.values() ?? [])];
   const text = planText(heading, { ...plan, transfers, others: request.others }, paint);
   progress.end();
   if (isResult) stdout.write(text + risksText(risks, paint));
@@ -101,4 +107,17 @@ async function assess({ desired, risks }: Intent, context: DriverContext) {
   const plan = await checkedPlan(desired, context);
   const ofSteps = plan.steps.flatMap((step) => step.risks ?? []);
   return { plan, risks: [...((await risks?.(plan)) ?? []), ...ofSteps] };
+}
+
+/** Those of Rollcall's images that the new balancers and built-in services need, and that the engine lacks. */
+async function ownTransfers({ changes }: CheckedPlan, { engine }: Cluster): Promise<string[]> {
+  const needed = changes.flatMap((each) => {
+    const spec = each.kind !== 'other' && each.action === 'create' ? each.spec : undefined;
+    if (spec?.hasBackupTools) return BACKUP_IMAGE;
+    return spec && (spec.published || spec.isBuiltIn) && ownName(spec.image) ? spec.image : [];
+  });
+  const lines = await all([...new Set(needed)], async (image) =>
+    (await engine.imageId(image)) ? [] : installText(image),
+  );
+  return lines.flat();
 }

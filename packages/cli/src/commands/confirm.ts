@@ -67,9 +67,20 @@ export async function confirm(risks: readonly Risk[], guard: Guard, host: Prompt
 }
 
 /** Some CI services allocate a terminal at which nobody can type. */
-function terminalOf({ stdin, stderr }: PromptHost): Readable | undefined {
+export function terminalOf({ stdin, stderr }: PromptHost): Readable | undefined {
   const isUnattended = !/^(false|0|)$/i.test(process.env['CI'] ?? '');
   return stdin && 'isTTY' in stdin && stdin.isTTY && stderr.isTTY && !isUnattended ? stdin : undefined;
+}
+
+/** Offers something that the user probably wants. @returns undefined without a terminal */
+export async function offer(question: string, host: PromptHost): Promise<boolean | undefined> {
+  const terminal = terminalOf(host);
+  if (!terminal) return undefined;
+  host.progress.print(`${question} [Y/n] `);
+  const line = await readLine(terminal, host.signal);
+  if (line === undefined) host.progress.print('\n');
+  if (host.signal.aborted) throw new Interruption('nothing was changed');
+  return line !== undefined && /^(y|yes|)$/i.test(line);
 }
 
 async function prompt(

@@ -23,7 +23,7 @@ import {
   withoutProductionKeys,
   withUsableBind,
 } from '@rollcall/app-file';
-import { HeadStart } from '@rollcall/app-file/internal';
+import { checkServer, HeadStart } from '@rollcall/app-file/internal';
 import {
   clientAddressWarnings,
   containersOf,
@@ -50,6 +50,7 @@ const LOCKED_BUILD_MS = 5_000;
 
 export interface FileDeployOptions extends ChangeOptions {
   readonly cluster: string | undefined;
+  readonly 'install-docker'?: boolean;
   readonly rebuild?: boolean;
   readonly 'take-host'?: readonly string[] | undefined;
   readonly 'start-empty'?: readonly string[] | undefined;
@@ -99,7 +100,7 @@ async function deployApp(
   const checkout = await Checkout.read(project.directory);
   const provenance = await readProvenance(project, checkout);
   const location = { name: app.name, host: app.cluster.host || undefined, isFromFile: true };
-  const { engine, driver } = await connectToDriver(location, host, app.cluster);
+  const { engine, driver } = await connectToDriver(location, host, app.cluster, options);
   const placed = preview
     ? await placePreview(app, document, preview, progress)
     : await placeMounts(app, document, project, !engine.isLocal);
@@ -117,6 +118,7 @@ async function deployApp(
     return { cluster: isResumed ? await driver.read() : cluster, history, previews };
   };
   const before = await lockAndRead();
+  await checkServer(placed.app, before.cluster, progress);
   const { recovery, 'start-empty': startEmpty = [] } = options;
   const decide = dataGuard({ app: placed.app, project, driver }, { recovery, startEmpty }, host);
   const early = await decide(before);

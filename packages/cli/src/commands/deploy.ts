@@ -26,6 +26,7 @@ import {
   clusterOptions,
   dryRun,
   image,
+  installDocker,
   renewAnonVolumes,
   rolloutOptions,
   serviceName,
@@ -71,6 +72,7 @@ const options = {
     }),
   ),
   'start-empty': startEmpty,
+  'install-docker': installDocker,
   'dry-run': dryRun,
   yes,
   compose: flag({ description: 'Deploy to a project that `docker compose up` has started' }),
@@ -214,8 +216,9 @@ function rejectConflictingOptions(values: ValuesOf<typeof options>): void {
       'USAGE',
       '--take-host cannot be used with an IMAGE or --compose, which keep the routes',
     );
-  if (values['start-empty'] && (compose || values.image !== undefined))
-    throw new CliError('USAGE', '--start-empty cannot be used with an IMAGE or --compose');
+  const forFile = (['start-empty', 'install-docker'] as const).find((name) => values[name]);
+  if (forFile && (compose || values.image !== undefined))
+    throw new CliError('USAGE', `--${forFile} cannot be used with an IMAGE or --compose`);
   if (compose && values.preview !== undefined)
     throw new CliError('USAGE', '--preview cannot be used with --compose; it needs a file with x-rollcall');
   if (compose && service !== undefined) {

@@ -1,7 +1,7 @@
 import { findRunningTarget, requireAnyNodes } from '@rollcall/deploy';
 import { clusterOptions, target } from '../options/common-options.ts';
 import { required } from '../options/options.ts';
-import { attachOptions, runAttached } from './attach.ts';
+import { attachOptions, printPlace, runAttached } from './attach.ts';
 import { defineCommand } from './command.ts';
 import { openCluster } from './open-cluster.ts';
 
@@ -26,6 +26,7 @@ export const exec = defineCommand({
     const orchestrator = await openCluster(values, host);
     const found = await requireAnyNodes(await orchestrator.read());
     const container = findRunningTarget(found, values.target, await orchestrator.hosts?.primary());
+    printPlace(container.node, found, host);
     await runAttached(values, host, (options) => orchestrator.exec(container, options));
   },
 });

@@ -23,6 +23,7 @@ import { restore } from './restore.ts';
 import { rollback } from './rollback.ts';
 import { run } from './run.ts';
 import { scale } from './scale.ts';
+import { schema } from './schema.ts';
 import { secrets } from './secrets.ts';
 import { up } from './up.ts';
 import { upgrade } from './upgrade.ts';
@@ -36,7 +37,7 @@ export const commandGroups: Readonly<Record<string, readonly Command[]>> = {
   'Container commands': [run, exec, restart, jobs],
   'Backup commands': [backup, backups, restore],
   'Traffic commands': [drain, maintenance, add, remove],
-  'Setup commands': [init, secrets, upgrade, wrap, images, render, completion],
+  'Setup commands': [init, secrets, upgrade, wrap, images, render, schema, completion],
 };
 
 export const commands: readonly Command[] = Object.values(commandGroups).flat();

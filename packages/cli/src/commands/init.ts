@@ -1,18 +1,21 @@
 import { relative } from 'node:path';
 import { engineHost, initAppFile, recordMounts, remainingProblems } from '@rollcall/app-file';
+import { readDowntimes } from '@rollcall/app-file/internal';
 import { CliError, msg, NO_PORT, suggest } from '@rollcall/deploy';
 import * as v from 'valibot';
 import { clusterOptions, routes, target } from '../options/common-options.ts';
 import { onOrOff, single } from '../options/options.ts';
-import { createPaint, list } from '../output/text.ts';
+import { createPaint, list, table } from '../output/text.ts';
 import { defineCommand } from './command.ts';
+import { offer } from './confirm.ts';
 
 export const init = defineCommand({
   usage: 'init',
   summary: 'Create compose.yaml, or prepare an existing Compose file for Rollcall',
   details: [
-    'Without a Compose file, the command writes one for the Dockerfile in the current directory.',
-    'In an existing file, it adds x-rollcall to the main service, and to the servers and workers with a `build`. ' +
+    'Without a Compose file, the command writes one for the Dockerfile in the current directory. For Rails, Django, Laravel, ' +
+      'Next.js, SvelteKit and FastAPI, it adds the volumes, the health check and the migration, and lists the secrets.',
+    'In an existing file, it adds x-rollcall to the main service, to the apps behind its proxy, and to those with a `build`. ' +
       'Databases, jobs, schedulers, a proxy with its own TLS and anything in doubt remain plain containers. The ' +
       'file still works with `docker compose up`. Run the command again to change a value.',
     'With --host, only the main service is public, over IPv4 and IPv6. The ports of other plain containers move to ' +
@@ -60,9 +63,21 @@ export const init = defineCommand({
         `--route cannot be used with --port ${NO_PORT}: a worker serves no requests`,
       );
     }
-    const options = { ...values, route: values.route?.join(', ') };
+    const options = {
+      ...values,
+      route: values.route?.join(', '),
+      offer: (question: string) => offer(question, host),
+    };
     const completed = await initAppFile(directory, options);
-    const { path, isNew, edits, notes, warnings, isPrivate } = await recordMounts(completed, values, host);
+    const {
+      path,
+      isNew,
+      edits,
+      notes,
+      warnings,
+      tasks = [],
+      isPrivate,
+    } = await recordMounts(completed, values, host);
     const file = relative(directory, path);
     if (edits.length === 0) stdout.write(`${file} needs no changes\n`);
     for (const edit of edits) {
@@ -71,8 +86,20 @@ export const init = defineCommand({
     }
     host.print(list('Notes:', notes, createPaint(stdout)));
     for (const warning of warnings) progress.warn(warning);
-    const problems = await remainingProblems(values, isPrivate, host);
-    host.print(list('Fix these problems before you deploy:', problems, createPaint(stdout)));
+    const found = await remainingProblems(values, isPrivate, host);
+    const missing = /required variable (\w+)/.exec(found.join())?.[1];
+    // Compose cannot read the file until a secret is set, which a task already explains.
+    const problems = missing && tasks.join().includes(missing) ? [] : found;
+    host.print(list('Fix these problems before you deploy:', [...tasks, ...problems], createPaint(stdout)));
+    stdout.write(downtimeText(await readDowntimes(directory, options)));
     host.print(msg`Next, review ${file} and run ${suggest('deploy')}.\n`);
   },
 });
+
+function downtimeText(downtimes: Awaited<ReturnType<typeof readDowntimes>>): string {
+  const rows = downtimes.map(({ service, runsAs, effect }) => [service, runsAs, effect]);
+  const hint = downtimes.some(({ runsAs, effect }) => runsAs === 'nodes' && effect !== 'none')
+    ? 'If two nodes can share their volumes, set deploy.update_config.order to start-first, and nothing waits.\n'
+    : '';
+  return `\n${table(['SERVICE', 'RUNS AS', 'DOWNTIME WHEN IT CHANGES'], rows)}${hint}\n`;
+}

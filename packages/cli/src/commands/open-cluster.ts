@@ -12,10 +12,10 @@ import {
   suggest,
   unfinishedRestore,
 } from '@rollcall/deploy';
-import { connectTo, type DriverKeys, openDriver } from '@rollcall/drivers';
-import type { Host } from '../host.ts';
+import { type DriverKeys, openDriver } from '@rollcall/drivers';
 import { type ChangeOptions, change } from './change.ts';
 import type { CommandHost } from './command.ts';
+import { connectToServer, type SetupOptions } from './new-server.ts';
 
 /**
  * Returns the driver of the cluster that the options or the app file name. The cluster need not exist yet. A
@@ -29,9 +29,9 @@ export async function openCluster(values: ClusterSelection, host: CommandHost): 
 export async function openClusterAt(
   location: ClusterLocation,
   host: CommandHost,
-  options: ChangeOptions = { 'dry-run': false },
+  options: ChangeOptions & SetupOptions = { 'dry-run': false },
 ): Promise<Driver> {
-  const { engine, driver } = await connectToDriver(location, host);
+  const { engine, driver } = await connectToDriver(location, host, undefined, options);
   if (await host.lock(engine, location.name)) await resumeRestore(driver, await driver.read(), options, host);
   if (location.preview) requireKind('preview', ...(await Promise.all([driver.read(), readPreviews(engine)])));
   return driver;
@@ -60,8 +60,9 @@ export async function connectToDriver(
   location: Pick<ClusterLocation, 'name' | 'host' | 'isFromFile'>,
   host: CommandHost,
   keys?: DriverKeys,
+  options?: SetupOptions,
 ): Promise<{ engine: Engine; driver: Driver }> {
-  return await openDriver(await connectToCluster(location, host), location, host, keys);
+  return await openDriver(await connectToCluster(location, host, options), location, host, keys);
 }
 
 /** @throws CliError `USAGE` for a cluster on several hosts, which only its app file can describe */
@@ -74,8 +75,9 @@ export function requireSingleHost({ hosts }: Driver, command: string): void {
 
 export async function connectToCluster(
   { host: address }: Pick<ClusterLocation, 'host'>,
-  host: Host,
+  host: CommandHost,
+  options: SetupOptions = {},
 ): Promise<Engine> {
   if (address === undefined) return await host.connect();
-  return await connectTo(address);
+  return await connectToServer(address, options, host);
 }

@@ -16,6 +16,7 @@ import { recordRestores } from '@rollcall/deploy/internal';
 import {
   clusterOptions,
   dryRun,
+  installDocker,
   rolloutOptions,
   serviceName,
   startEmpty,
@@ -77,6 +78,7 @@ export const restore = defineCommand({
     resume: flag({ description: 'Only complete or cancel an interrupted restore' }),
     'skip-migrations': flag({ description: 'Do not run before-deploy and jobs on the restored data' }),
     'start-empty': startEmpty,
+    'install-docker': installDocker,
     'dry-run': dryRun,
     'ready-limit': rolloutOptions['ready-limit'],
     yes,

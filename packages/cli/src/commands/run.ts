@@ -1,7 +1,7 @@
 import { findRunTemplate, requireCluster } from '@rollcall/deploy';
 import { clusterOptions, target } from '../options/common-options.ts';
 import { required } from '../options/options.ts';
-import { attachOptions, runAttached } from './attach.ts';
+import { attachOptions, printPlace, runAttached } from './attach.ts';
 import { defineCommand } from './command.ts';
 import { openCluster } from './open-cluster.ts';
 
@@ -27,6 +27,7 @@ export const run = defineCommand({
     const orchestrator = await openCluster(values, host);
     const found = await requireCluster(await orchestrator.read());
     const template = findRunTemplate(found, values.service);
+    printPlace(`a new ${values.service} container`, found, host);
     await runAttached(values, host, (options) => orchestrator.run(template, options, found));
   },
 });

@@ -153,6 +153,7 @@ async function unset(request: Request): Promise<void> {
 async function importFile(request: Request): Promise<void> {
   const { file, argument, title, directory, host } = request;
   const imported = await readEntries(resolve(directory, argument), argument);
+  if (imported.names.length === 0) throw new CliError('FILE_UNFIT', `${argument} has no variables`);
   await update({ ...request, file: { ...file, inUse: undefined } }, async (text) =>
     EnvEntries.parse(text, title).merged(imported),
   );

@@ -5,13 +5,13 @@ import {
   isClusterName,
   ORDERS,
   PREVIEW_NAME_SYNTAX,
-  parsePreviewName,
   READY_TIMEOUT_SECONDS,
   RESERVED_VARIABLES,
   routesVariable,
   serviceVariable,
   WATCH_SECONDS,
 } from '@rollcall/deploy';
+import { derivePreviewName } from '@rollcall/deploy/internal';
 import { isNodeName, type Route } from '@rollcall/membership';
 import {
   flag,
@@ -62,8 +62,8 @@ export const clusterOptions = {
   preview: single({
     description: 'Act on a preview of the app instead of the app itself',
     placeholder: 'NAME',
-    allowed: PREVIEW_NAME_SYNTAX,
-    read: parsePreviewName,
+    allowed: `the name of a branch, or ${PREVIEW_NAME_SYNTAX}`,
+    read: derivePreviewName,
   }),
 };
 
@@ -211,3 +211,7 @@ export function port(help: OptionHelp) {
 export function filePath(help: OptionHelp) {
   return single({ placeholder: 'FILE', ...help, allowed: 'a file path', read: (text) => text || undefined });
 }
+
+export const installDocker = flag({
+  description: 'Install Docker on a Debian or Ubuntu server that lacks it',
+});

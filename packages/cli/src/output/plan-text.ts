@@ -9,6 +9,7 @@ import {
   hostPorts,
   isDeployed,
   isLoopback,
+  jobVariables,
   type Risk,
   type ServiceChange,
   type Spec,
@@ -71,11 +72,20 @@ function serviceDetails(change: ServiceChange, keepsVolumes: boolean): string[] 
       : `${isResized ? `${countBefore} -> ` : ''}${counted(count, role === 'plain' ? 'container' : 'node')}`;
   return [
     size,
-    ...(action === 'create' && spec
-      ? [`image ${shortImage(spec.image)}`, ...(spec.routes ? [`route ${abbreviate(spec.routes)}`] : [])]
-      : reasons),
+    ...(action === 'create' && spec ? newServiceDetails(spec) : reasons),
     ...(role === 'plain' && action === 'replace' ? ['it stops before its successor starts'] : []),
     ...(spec && isDeployed(change) ? publicPorts(spec) : []),
+  ];
+}
+
+function newServiceDetails({ image, routes, env }: Spec): string[] {
+  const { schedule, scheduleTimezone: timezone } = jobVariables;
+  return [
+    `image ${shortImage(image)}`,
+    ...(routes ? [`route ${abbreviate(routes)}`] : []),
+    ...(env[schedule.name]
+      ? [`schedule ${env[schedule.name]} (${env[timezone.name] ?? timezone.fallback})`]
+      : []),
   ];
 }
 

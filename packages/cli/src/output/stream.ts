@@ -5,6 +5,7 @@ export interface Output {
   write(text: string | Uint8Array): unknown;
   readonly isTTY?: boolean;
   readonly columns?: number;
+  readonly rows?: number;
   /** Whether to use colors; false with NO_COLOR. */
   hasColors?(): boolean;
 }

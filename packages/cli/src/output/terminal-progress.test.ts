@@ -20,15 +20,18 @@ it('writes each action, and each wait once, into a log', () => {
   ]);
 });
 
-it('has one line on a terminal, which never wraps and is cleared at the end', () => {
+it('has a whole line for each wait on a terminal, and clears them at the end', () => {
   const { text, output } = outputs(true);
   const progress = new TerminalProgress(output);
-  progress.waiting(`s1 (${'it is starting, '.repeat(9)})`);
+  progress.waiting('s1', undefined, 'web');
+  progress.waiting('db1', undefined, 'db');
+  progress.waiting('s1 (port 8000: connection refused)', undefined, 'web');
   progress.end();
   progress.end();
-  expect(text).toHaveLength(2);
-  expect(text[0]?.replace('\r\u001b[2K', '')).toHaveLength(39);
-  expect(text[1]).toBe('\r\u001b[2K');
+  expect(text.slice(2).map((each) => each.replace(/ … \d+ s/g, ''))).toEqual([
+    '\r\u001b[J  waiting for s1 (port 8000: connection\n refused)\n  waiting for db1\u001b[2A',
+    '\r\u001b[J',
+  ]);
 });
 
 it.each([

@@ -3,15 +3,15 @@ import type { Output } from './stream.ts';
 import { createPaint } from './text.ts';
 
 const NAME_WIDTH = 8;
-/** Clears the line and moves the cursor to its start (ECMA-48: CR and EL). */
-const CLEAR_LINE = '\r\u001b[2K';
+/** Clears the cursor's line and those below it (ECMA-48: CR and ED). */
+const CLEAR = '\r\u001b[J';
 
-/** Clears the last line of a terminal. */
-export function clearLine(output: Output): void {
-  if (output.isTTY) output.write(CLEAR_LINE);
+/** Clears the live lines of a terminal. */
+export function clearLiveLines(output: Output): void {
+  if (output.isTTY) output.write(CLEAR);
 }
 
-/** Prints one line for each completed action. On a terminal, the current wait is a single line that updates in place. */
+/** Prints one line for each completed action. On a terminal, each wait has a live line that updates in place. */
 export class TerminalProgress implements Progress {
   readonly #warnings = new Set<string>();
   readonly #output: Output;
@@ -19,6 +19,9 @@ export class TerminalProgress implements Progress {
   readonly #startedAt = performance.now();
   /** Concurrent waits, such as transfers to several hosts, report in turns. */
   readonly #awaited = new Set<string>();
+
+  /** The live lines of each wait. */
+  readonly #live = new Map<string, string>();
 
   /** @param render completes the commands that a warning suggests */
   constructor(output: Output, render: (text: Text) => string = String) {
@@ -49,11 +52,10 @@ export class TerminalProgress implements Progress {
     this.print(`${createPaint(this.#output)('yellow', 'Warning:')} ${this.#render(message)}\n`);
   }
 
-  waiting(what: string, live = what): void {
+  waiting(what: string, live = what, subject = ''): void {
     if (this.#output.isTTY) {
-      const seconds = Math.floor((performance.now() - this.#startedAt) / 1000);
-      const line = `  waiting for ${live} … ${seconds} s`;
-      this.#output.write(`${CLEAR_LINE}${line.slice(0, (this.#output.columns || 80) - 1)}`);
+      this.#live.set(subject, live);
+      this.#draw();
     } else if (!this.#awaited.has(what)) {
       this.#output.write(`  waiting for ${what}\n`);
     }
@@ -61,7 +63,20 @@ export class TerminalProgress implements Progress {
   }
 
   end(): void {
-    if (this.#awaited.size > 0) clearLine(this.#output);
+    if (this.#awaited.size > 0) clearLiveLines(this.#output);
     this.#awaited.clear();
+    this.#live.clear();
+  }
+
+  /** The cursor returns to the first line, so that clearing them does not depend on their number. */
+  #draw(): void {
+    const { columns, rows: height } = this.#output;
+    const seconds = Math.floor((performance.now() - this.#startedAt) / 1000);
+    const row = new RegExp(`.{1,${Math.max(1, (columns || 80) - 1)}}`, 'gu');
+    const rows = [...this.#live.values()]
+      .flatMap((text) => text.split('\n'))
+      .flatMap((line) => `  waiting for ${line} … ${seconds} s`.match(row) ?? [])
+      .slice(0, height || 24);
+    this.#output.write(`${CLEAR}${rows.join('\n')}${rows.length > 1 ? `\u001b[${rows.length - 1}A` : ''}`);
   }
 }

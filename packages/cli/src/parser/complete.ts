@@ -1,9 +1,9 @@
 import { locateCluster } from '@rollcall/app-file';
 import { clusterNames, displayName, readCluster, requireAnyNodes, targetNames } from '@rollcall/deploy';
+import { connectTo } from '@rollcall/drivers';
 import { positionalNames } from '../commands/command.ts';
 import { COMPLETION_REQUEST } from '../commands/completion.ts';
 import { findCommand } from '../commands/index.ts';
-import { connectToCluster } from '../commands/open-cluster.ts';
 import type { Host } from '../host.ts';
 
 const CLUSTER_OPTIONS = ['--cluster', '-c'];
@@ -24,7 +24,8 @@ export async function completeNames(words: readonly string[], host: Host): Promi
     const at = rest.findIndex((word) => CLUSTER_OPTIONS.includes(word));
     const cluster = at < 0 || isCluster ? undefined : rest[at + 1];
     const location = await locateCluster({ cluster, file: [] }, host);
-    const engine = await connectToCluster(location, host);
+    // Unlike a command, completion must not prompt.
+    const engine = await (location.host === undefined ? host.connect() : connectTo(location.host));
     if (isCluster) return clusterNames(await engine.containers());
     const found = await requireAnyNodes(await readCluster({ name: location.name, engine }));
     return argument === 'node' ? found.containers.map(displayName) : targetNames(found);
