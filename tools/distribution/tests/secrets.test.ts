@@ -96,3 +96,19 @@ test('a mounted directory gets no env file as plain text', async () => {
   expect(await app.get('/.env', 'shop.localhost')).toBe(404);
   expect(await app.get('/production.env.age', 'shop.localhost')).toContain('BEGIN AGE ENCRYPTED FILE');
 });
+
+test("a preview gets no value from an included project's .env", async () => {
+  await useMachine('third');
+  const web = {
+    image: app.image,
+    env_file: '.env',
+    environment: { COPY: '$TOKEN', DEBUG: '$SHARED' },
+    'x-rollcall': { route: 'shop.localhost' },
+  };
+  await app.terminal.run(
+    `mkdir part && cd part && printf 'TOKEN=live\\nSHARED=live' > .env && echo '${JSON.stringify({ services: { web } })}' > web.yaml`,
+  );
+  await app.write({ include: ['part/web.yaml'] }, { preview: { 'env-file': 'preview.env.age' } });
+  expect(await app.rollcall(`${DEPLOY} --preview refs/heads/One --yes`)).toMatch(DONE);
+  expect(await values('--preview one')).toMatch(/^preview preview$/m);
+});

@@ -12,6 +12,7 @@ export { MARIADB, POSTGRES } from './databases.ts';
 export { TestkitError, type TestkitErrorCode } from './errors.ts';
 export { buildExample, copyExample, substituteImages } from './examples.ts';
 export { threeFreePorts } from './free-ports.ts';
+export { startBareServer } from './hosts/bare-server.ts';
 export { dockerCommand, dockerTool } from './hosts/docker-tool.ts';
 export { hostImage, NestedEngine, type NestedEngineOptions, requireSuccess } from './hosts/nested-engine.ts';
 export { newestEngineOptions } from './hosts/newest-engine.ts';

@@ -27,13 +27,14 @@ RUN set -eu; mkdir -p /client /run/sshd /root/.ssh; cd /client; \\
  * Lets the engine create control groups. In version 2 a group with processes cannot have subgroups, so the processes
  * move to a new one.
  */
-const START = `awk '$3 ~ /^cgroup/ { print $2 }' /proc/mounts | while read -r place; do mount -o remount,bind,rw "$place"; done
+export const ALLOW_CGROUPS = `awk '$3 ~ /^cgroup/ { print $2 }' /proc/mounts | while read -r place; do mount -o remount,bind,rw "$place"; done
 cd /sys/fs/cgroup
 if test -e cgroup.controllers; then
   mkdir processes
   for process in $(cat cgroup.procs); do echo "$process" > processes/cgroup.procs || true; done
   sed 's/^/+/; s/ / +/g' cgroup.controllers > cgroup.subtree_control
-fi
+fi`;
+const START = `${ALLOW_CGROUPS}
 if test -d /prepared && test -z "$(ls /var/lib/docker)"; then cp -a /prepared/. /var/lib/docker; fi
 # As in the private engine: less CPU time for garbage collection.
 GOGC=\${GOGC:-400} exec dockerd --log-level warn --host unix:///var/run/docker.sock --host tcp://0.0.0.0:${ENGINE_PORT} --tls=false`;
