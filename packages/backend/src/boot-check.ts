@@ -11,7 +11,7 @@ export const BOOT_CHECK = 'X_ROLLCALL_BOOT_CHECK';
 export const BOOT_STATUSES: readonly number[] = [502, 503];
 
 export function formatBootCheck({ until, host, path }: BootCheck): string {
-  return `${Math.ceil(until)} ${host} ${path}`;
+  return `${Math.ceil(until)} ${host} ${path.replace(/[^!-~]+/g, encodeURIComponent)}`;
 }
 
 export function parseBootCheck(text: string): BootCheck | undefined {

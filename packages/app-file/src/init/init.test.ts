@@ -246,3 +246,10 @@ it("warns about development settings in production's variables, without their se
     /DEBUG=|localhost/,
   );
 });
+
+it('does not take an empty VIRTUAL_HOST for a proxy', async () => {
+  const { keys } = await init(
+    services(WEB, 'api: { build: ., expose: [81], environment: { VIRTUAL_HOST: } }'),
+  );
+  expect(keys['api']).toEqual({ port: 81 });
+});

@@ -71,8 +71,12 @@ export async function initAppFile(directory: string, options: InitOptions): Prom
   const unused = main ? [] : (['route', 'port', 'https'] as const).filter((key) => options[key]);
   const hosts = routedHosts(services, nodes);
   const apps = recognizeApps(services, nodes);
+  // A run that only reviews the file leaves HTTPS as it is.
   const isOpen =
-    hasServer && main && !front && (options.https ?? top.get([EXTENSION, 'https'])) === undefined;
+    (isForServer || (hasServer && options.route)) &&
+    main &&
+    !front &&
+    (options.https ?? top.get([EXTENSION, 'https'])) === undefined;
   const { https, warning } = isOpen
     ? await chooseHttps(hosts, [...apps.values()].find(({ needsHttps }) => needsHttps)?.name, options.offer)
     : { https: unused.includes('https') ? undefined : options.https };

@@ -72,7 +72,7 @@ export function whyInFront(service: Service): string | undefined {
 
 /** Such a proxy sends requests straight to each container, whether it is ready, draining or neither. */
 export function isDiscovered({ labels, environment }: Service): boolean {
-  return /(^|,)(traefik\.(?!enable=false)|caddy[=._]|VIRTUAL_HOST=)/.test(`${labels},${environment}`);
+  return /(^|,)(traefik\.(?!enable=false)|caddy[=._]|VIRTUAL_HOST=[^,])/.test(`${labels},${environment}`);
 }
 
 export function isScheduler(service: Service): boolean {
