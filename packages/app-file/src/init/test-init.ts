@@ -1,6 +1,7 @@
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { joinText } from '@rollcall/deploy';
 import { expect, onTestFinished } from 'vitest';
 import { mappingAt } from '../file/values.ts';
 import { type InitOptions, initAppFile, readDowntimes } from './init.ts';
@@ -30,5 +31,12 @@ export async function init(
   const services = Object.entries(mappingAt(data['services']));
   const keys = Object.fromEntries(services.map(([name, each]) => [name, mappingAt(each)['x-rollcall']]));
   const downtimes = await readDowntimes(directory, { file: [], ...OMITTED });
-  return { data, keys, read, downtimes, tasks: tasks.join('\n'), output: [...notes, ...warnings].join('\n') };
+  return {
+    data,
+    keys,
+    read,
+    downtimes,
+    tasks: String(joinText(tasks, '\n')),
+    output: String(joinText([...notes, ...warnings], '\n')),
+  };
 }

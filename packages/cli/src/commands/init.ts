@@ -1,7 +1,7 @@
 import { relative } from 'node:path';
 import { engineHost, initAppFile, recordMounts, remainingProblems } from '@rollcall/app-file';
 import { readDowntimes } from '@rollcall/app-file/internal';
-import { CliError, msg, NO_PORT, suggest } from '@rollcall/deploy';
+import { CliError, joinText, msg, NO_PORT, suggest } from '@rollcall/deploy';
 import * as v from 'valibot';
 import { clusterOptions, routes, target } from '../options/common-options.ts';
 import { onOrOff, single } from '../options/options.ts';
@@ -87,9 +87,9 @@ export const init = defineCommand({
     host.print(list('Notes:', notes, createPaint(stdout)));
     for (const warning of warnings) progress.warn(warning);
     const found = await remainingProblems(values, isPrivate, host);
-    const missing = /required variable (\w+)/.exec(found.join())?.[1];
+    const missing = /required variable (\w+)/.exec(host.render(joinText(found, ' ')))?.[1];
     // Compose cannot read the file until a secret is set, which a task already explains.
-    const problems = missing && tasks.join().includes(missing) ? [] : found;
+    const problems = missing && host.render(joinText(tasks, ' ')).includes(missing) ? [] : found;
     host.print(list('Fix these problems before you deploy:', [...tasks, ...problems], createPaint(stdout)));
     stdout.write(downtimeText(await readDowntimes(directory, options)));
     host.print(msg`Next, review ${file} and run ${suggest('deploy')}.\n`);

@@ -48,7 +48,10 @@ export async function connectToServer(
     host.progress.print('  installing Docker, which takes about a minute\n');
     if (!(await run(INSTALL)))
       throw new CliError('ENGINE_ABSENT', `Docker could not be installed at ${address}`, {
-        advice: ['The reason is above. Without a terminal, sudo must not need a password.', ...error.advice],
+        advice: [
+          'The reason is above. Without a terminal, sudo must not need a password.',
+          ...error.adviceText,
+        ],
       });
     const engine = await connectTo(address);
     host.progress.note('installed Docker');
