@@ -11,10 +11,15 @@ import { Suggestions } from '../../../packages/cli/src/parser/suggestions.ts';
 /** yargs takes longer than a simulated deploy. */
 const parsedLines = new Map<string, [ParsedCommand, Suggestions]>();
 /** By working directory. */
-const projects = new Map<string | undefined, Partial<Project>>();
+const projects = new Map<string | undefined, Partial<Project> | undefined>([['/', undefined]]);
 
-Project.find = async (_, { directory }) => projects.get(directory) as Project | undefined;
-Checkout.read = async () => undefined;
+// Test files share a process, so other directories keep their real files.
+const [findProject, readCheckout] = [Project.find.bind(Project), Checkout.read.bind(Checkout)];
+Project.find = async (selection, session) =>
+  projects.has(session.directory)
+    ? (projects.get(session.directory) as Project | undefined)
+    : await findProject(selection, session);
+Checkout.read = async (directory) => (projects.has(directory) ? undefined : await readCheckout(directory));
 
 /**
  * @param file the app file in the working directory, as `docker compose config` prints it
