@@ -9,7 +9,7 @@ export { readRestoreTests, recordRestores } from './features/backups/records.ts'
 export { derivePreviewName } from './features/previews/name.ts';
 export { isRecoveryUnfinished } from './features/recovery/recovery.ts';
 export { withoutRuntime } from './model/container.ts';
-export { DATA_STORE, DATABASE_TARGET, imagesNamed } from './model/data-stores.ts';
+export { DATA_STORE, DATABASE_TARGET, imagesNamed, SQL_SERVER } from './model/data-stores.ts';
 export {
   APP_DIRECTORY,
   LOG_DIRECTORY,

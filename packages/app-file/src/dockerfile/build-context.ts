@@ -9,6 +9,8 @@ import { Dockerignore, PathPattern } from './dockerignore.ts';
 export const PRODUCTION_ENV_FILES = ['.env.production', '.env.prod'];
 
 export interface BuildFacts extends DockerfileFacts {
+  /** That of the Dockerfile. */
+  readonly text: string;
   readonly context: string;
   readonly dockerignore: string;
   /** Its path, even if it does not exist. */
@@ -32,6 +34,7 @@ export async function readBuild(build: Build, directory: string): Promise<BuildF
   );
   return {
     ...facts,
+    text,
     context,
     ignoreFile,
     dockerignore: ignored ?? '',

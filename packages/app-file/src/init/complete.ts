@@ -1,11 +1,12 @@
 /** Adds Rollcall's keys to the texts of a project's files. It is idempotent. */
 
-import { CliError, DUAL_STACK } from '@rollcall/deploy';
+import { CliError, DUAL_STACK, NO_PORT } from '@rollcall/deploy';
 import { EXTENSION, runsAsNodes } from '../file/extension.ts';
 import { type Mapping, mappingAt } from '../file/values.ts';
 import type { Variables } from '../file/variables.ts';
 import type { Choices, NodeChoice } from './choose-nodes.ts';
 import { closePorts, closeTcpRoutes, staysPublic } from './close-ports.ts';
+import { sharesVolumes } from './downtime.ts';
 import type { Draft } from './draft.ts';
 import { applyFramework } from './frameworks/apply.ts';
 import type { Recognized } from './frameworks/recognize.ts';
@@ -49,14 +50,11 @@ export function complete(top: Draft, drafts: Drafts, additions: Additions): void
   if (host !== undefined && lacks('protect')) top.set([EXTENSION, 'protect'], 'true');
   placeBalancer(top, additions, wasLocal);
   if (https !== undefined) top.set([EXTENSION, 'https'], String(https));
-  for (const node of nodes) addNode(drafts, node);
+  for (const node of nodes) addNode(drafts, node, services);
   for (const [service, framework] of additions.apps) {
     const draft = drafts.get(service.home);
-    // A worker would inherit the check and the migration.
-    const isExtended = services.some(
-      (each) => each !== service && each.layers.some((layer) => layer.name === service.name),
-    );
-    if (draft && !service.isNode && !isExtended) applyFramework(draft, service, framework, additions.isNew);
+    if (draft && !service.isNode && !isExtended(service, services))
+      applyFramework(draft, service, framework, additions.isNew);
   }
   const all = [...drafts.values()];
   for (const draft of all) draft.settle();
@@ -132,12 +130,19 @@ function placeBalancer(
     top.warnings.push(`Routes are not public until you set ${EXTENSION}.bind to ${DUAL_STACK}.`);
 }
 
-function addNode(drafts: Drafts, { service, route, port }: NodeChoice): void {
+function addNode(drafts: Drafts, { service, route, port }: NodeChoice, all: readonly Service[]): void {
   const path = ['services', service.name, EXTENSION];
   const draft = drafts.get(service.home);
   if (route !== undefined) draft?.set([...path, 'route'], scalarText(route));
   if (port !== undefined) draft?.set([...path, 'port'], /^\d+$/.test(port) ? port : scalarText(port));
   if (!service.isNode && draft?.get(path) === undefined) draft?.set(path, '{}');
+  const isOpen = !service.isNode && port !== NO_PORT && !mappingAt(service['deploy'])['update_config'];
+  if (isOpen && sharesVolumes(service, all) && !isExtended(service, all))
+    draft?.set(
+      ['services', service.name, 'deploy', 'update_config', 'order'],
+      'start-first',
+      'its old and new nodes can share its volumes',
+    );
 }
 
 /** Overrides what a service would newly inherit through `extends`. */
@@ -155,4 +160,9 @@ function stopInheritance(drafts: Drafts, service: Service, node: NodeChoice | un
   const route = node?.route ?? (service.isNode ? service['x-rollcall']?.route : undefined) ?? '';
   if (isNode && typeof merged['route'] === 'string' && merged['route'] !== route)
     set('route', scalarText(route));
+}
+
+/** A worker would inherit the keys that only suit a server. */
+function isExtended(service: Service, all: readonly Service[]): boolean {
+  return all.some((each) => each !== service && each.layers.some((layer) => layer.name === service.name));
 }

@@ -1,5 +1,6 @@
 /** Reads the files in which a service may name the services that it calls. */
-import { readdir, readFile, stat } from 'node:fs/promises';
+import { readFileSync, statSync } from 'node:fs';
+import { readdir } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { decodeText } from '@rollcall/templating/files';
 
@@ -19,7 +20,7 @@ export async function readConfiguration(
   proxyPaths: readonly string[],
 ): Promise<string[]> {
   const found = await Promise.all(proxyPaths.map((path) => proxyFiles(path, DEPTH_MAX)));
-  return await Promise.all([...envFiles, ...found.flat()].map((path) => readText(path).catch(() => '')));
+  return [...envFiles, ...found.flat()].map((path) => withoutComments(readSmallText(path)));
 }
 
 async function proxyFiles(path: string, depth: number): Promise<string[]> {
@@ -29,8 +30,16 @@ async function proxyFiles(path: string, depth: number): Promise<string[]> {
   return (await Promise.all(found)).flat();
 }
 
-async function readText(path: string): Promise<string> {
-  const found = await stat(path);
-  if (!found.isFile() || found.size > BYTES_MAX) return '';
-  return decodeText(await readFile(path), path).replace(/(^|[ \t])#.*/gm, '');
+/** Empty for what is not a small text file. */
+export function readSmallText(path: string): string {
+  try {
+    const found = statSync(path);
+    return found.isFile() && found.size <= BYTES_MAX ? decodeText(readFileSync(path), path) : '';
+  } catch {
+    return '';
+  }
+}
+
+export function withoutComments(text: string): string {
+  return text.replaceAll('\r', '').replace(/^[ \t]*(#|\/\/).*|[ \t]#.*/gm, '');
 }

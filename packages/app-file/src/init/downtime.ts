@@ -3,13 +3,46 @@
 import { NO_PORT } from '@rollcall/deploy';
 import { sourceKey } from '../file/mount-keys.ts';
 import { mappingAt } from '../file/values.ts';
-import { isJob } from './service-kind.ts';
+import { ONE_OFF } from './known.ts';
+import { hasDatabaseServer, isJob, isProxy } from './service-kind.ts';
 import type { Service } from './services.ts';
 
 export interface Downtime {
   readonly service: string;
   readonly runsAs: 'nodes' | 'container' | 'job';
   readonly effect: string;
+}
+
+const FILES =
+  /\/((media|static)(files)?|uploads?|attachments|assets|public|logs?|cache|(\.local-)?storage)(\/|$)/;
+
+/** A new image may replace the code in the first, and the second holds the state of one process. */
+const EXCLUSIVE = /^\/var\/www(\/html)?$|\/\.[^/]+$/;
+
+/**
+ * Whether a service has writable mounts, on all of which its old and new nodes can overlap. Without a database server,
+ * any of them may hold SQLite.
+ */
+export function sharesVolumes(service: Service, all: readonly Service[]): boolean {
+  const written = service.mounts.filter(({ isReadOnly }) => !isReadOnly);
+  if (written.length === 0) return false;
+  if (isProxy(service)) return true;
+  const twins = all.filter(
+    (each) =>
+      each !== service &&
+      each.isEnabled &&
+      each.baseImage === service.baseImage &&
+      !isJob(each, all) &&
+      !ONE_OFF.test(each.name),
+  );
+  const isShared = (source: string) =>
+    source !== '' &&
+    twins.some(({ mounts }) => mounts.some((each) => each.source === source && !each.isReadOnly));
+  return (
+    hasDatabaseServer(service, all) &&
+    !/sqlite/i.test(Object.values(service.variables).join()) &&
+    written.every(({ source, target }) => FILES.test(target) || (isShared(source) && !EXCLUSIVE.test(target)))
+  );
 }
 
 /** @param mounts `x-rollcall.mounts` */

@@ -47,6 +47,15 @@ export function explanations({ main, front, nodes, reasons }: Choices, all: read
         msg`${each.name} stays a plain container. For zero downtime, run ${suggest(`init --service ${each.name}`)}.`,
       );
   }
+  // Such a file expects a proxy on the host, which the balancer replaces.
+  const siblings =
+    main && restrictedAddress(main)
+      ? plain.filter((each) => isApp(each, all) && restrictedAddress(each))
+      : [];
+  for (const { name } of siblings)
+    lines.push(
+      msg`Clients cannot reach ${name}. If they should, run ${suggest(`init --service ${name} --route HOST/PATH`)}.`,
+    );
   return lines;
 }
 

@@ -224,6 +224,39 @@ it.each([
   ]);
 });
 
+it.each([
+  ['uploads', '/app/media', 'db: { image: postgres }', true],
+  ['what may be SQLite', '/app/storage', 'db: { image: redis }', false],
+  ['unknown data', '/app/data', 'db: { image: postgres }', false],
+  [
+    "its worker's data",
+    '/app/data',
+    'db: { image: mysql }; jobs: { image: shop, volumes: ["v:/app/data"] }',
+    true,
+  ],
+  [
+    'code',
+    '/var/www/html',
+    'db: { image: mysql }; cron: { image: shop, volumes: ["v:/var/www/html"] }',
+    false,
+  ],
+])('decides whether nodes overlap on a volume with %s', async (_, path, others, overlaps) => {
+  const web = `web: { image: shop, ports: ["80:80"], volumes: ["v:${path}"] }`;
+  const { downtimes } = await init(services(web, ...others.split('; ')));
+  expect(downtimes[0].effect === 'none').toBe(overlaps);
+});
+
+it("names a second service that expects the host's proxy", async () => {
+  const { output } = await init(
+    services(
+      'web: { image: shop, ports: ["127.0.0.1:3000:3000"] }',
+      'events: { image: events, ports: ["127.0.0.1:4000:4000"] }',
+    ),
+    SERVER,
+  );
+  expect(output).toContain('init --service events --route');
+});
+
 it.each([true, false, undefined])(
   'offers HTTPS for a public host, and records the reply %s',
   async (reply) => {

@@ -1,5 +1,5 @@
 /** Recognizes what a service is for, and whether nodes would behave like its container under Compose. */
-import { DATA_STORE } from '@rollcall/deploy/internal';
+import { DATA_STORE, SQL_SERVER } from '@rollcall/deploy/internal';
 import { nameProblem } from '../file/compile-service.ts';
 import { ADMIN_TOOL, DATA_PORT, ONE_OFF, OWN_INIT, PROXY, SCHEDULER, TLS_PORT, WORKER } from './known.ts';
 import type { Service } from './services.ts';
@@ -96,4 +96,12 @@ function purpose({ name, commandLine, dockerfile, environment }: Service): strin
 
 export function isDependency({ name }: Service, of: readonly Service[]): boolean {
   return of.some(({ depends_on = {} }) => Object.hasOwn(depends_on, name));
+}
+
+/** Whether an SQL server is in the file, or in a service's variables. */
+export function hasDatabaseServer({ variables }: Service, all: readonly Service[]): boolean {
+  return (
+    all.some(({ isEnabled, baseImage }) => isEnabled && SQL_SERVER.test(baseImage)) ||
+    /^(?!file|sqlite)[\w+]+:\/\//.test(variables['DATABASE_URL'] ?? '')
+  );
 }

@@ -5,9 +5,13 @@ export function imagesNamed(names: string): RegExp {
   return new RegExp(`(^|/)(${names.trim().split(/\s+/).join('|')})([:@]|$)`);
 }
 
+const SQL_SERVERS = 'postgres postgresql postgis pgvector timescaledb mysql mysql-server mariadb';
+
+export const SQL_SERVER = imagesNamed(SQL_SERVERS);
+
 /** Two containers of these must never run side by side, even if the project builds its own image of them. */
 export const DATA_STORE = imagesNamed(`
-  postgres postgresql postgis pgvector timescaledb mysql mysql-server mariadb mongo mongodb redis redismod redis-stack
+  ${SQL_SERVERS} mongo mongodb redis redismod redis-stack
   valkey memcached rabbitmq elasticsearch opensearch mssql/server azure-sql-edge minio clickhouse(-server)? kafka redpanda
   zookeeper cassandra cockroach couchdb dynamodb-local etcd influxdb meilisearch nats neo4j qdrant solr typesense weaviate`);
 

@@ -1,12 +1,10 @@
 /** What `init` reads of an app's code, and what a framework concludes from it. */
 
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { decodeText } from '@rollcall/templating/files';
 import { mappingAt } from '../../file/values.ts';
 import type { Variables } from '../../file/variables.ts';
-
-const BYTES_MAX = 256 * 1024;
+import { readSmallText, withoutComments } from '../configuration.ts';
 
 /** All paths are relative to the build context. */
 export class AppCode {
@@ -31,25 +29,13 @@ export class AppCode {
 
   /** Joins the files, without their comments. It skips what cannot be read. */
   read(...paths: readonly string[]): string {
-    const texts = paths.map((path) => {
-      const file = join(this.#context, path);
-      try {
-        const found = statSync(file);
-        return found.isFile() && found.size <= BYTES_MAX ? decodeText(readFileSync(file), file) : '';
-      } catch {
-        return '';
-      }
-    });
-    return texts
-      .join('\n')
-      .replaceAll('\r', '')
-      .replace(/^[ \t]*(#|\/\/).*| # .*/gm, '');
+    return withoutComments(paths.map((path) => readSmallText(join(this.#context, path))).join('\n'));
   }
 
   /** The names of the npm packages that it depends on. */
   packages(sections = ['dependencies', 'devDependencies']): string[] {
     try {
-      const manifest = mappingAt(JSON.parse(this.read('package.json')));
+      const manifest = mappingAt(JSON.parse(readSmallText(join(this.#context, 'package.json'))));
       return sections.flatMap((section) => Object.keys(mappingAt(manifest[section])));
     } catch {
       return [];
@@ -59,6 +45,8 @@ export class AppCode {
 
 export interface Deployment {
   readonly code: AppCode;
+  /** Its text, without comments. */
+  readonly dockerfile: string;
   /** The variables that the container gets, as far as the files show them. */
   readonly env: Variables;
   /** Its entrypoint and command. */

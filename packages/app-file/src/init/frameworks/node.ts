@@ -38,7 +38,7 @@ export function svelteKit(deployment: Deployment): Needs {
   };
 }
 
-function nodeApp({ code, env, root, command, hasDatabase }: Deployment): Needs {
+function nodeApp({ code, dockerfile, env, root, command, hasDatabase }: Deployment): Needs {
   const packages = code.packages();
   const uses = (pattern: RegExp) => packages.some((name) => pattern.test(name));
   const usesAuthJs = uses(/^(next-auth|@auth\/sveltekit)$/);
@@ -56,7 +56,6 @@ function nodeApp({ code, env, root, command, hasDatabase }: Deployment): Needs {
       : posix.join(root, 'data', posix.basename(file)));
   const [tool = '', migration] = Object.entries(MIGRATIONS).find(([name]) => packages.includes(name)) ?? [];
   // An image with several stages usually lacks the tool, or its files.
-  const dockerfile = code.read('Dockerfile');
   const hasTool =
     dockerfile.match(/^FROM /gim)?.length === 1 &&
     (code.packages(['dependencies']).includes(tool) || !/omit|prod/.test(dockerfile));

@@ -28,7 +28,7 @@ export function django(deployment: Deployment): Needs {
   const lacksHosts = (setting('ALLOWED_HOSTS') ?? '[]') === '[]';
   const servesStatic =
     hasProxy || !text.includes('staticfiles') || /whitenoise|servestatic|storages\.backends/.test(text);
-  const trustsBalancer = /[gu](un|v)icorn/.test(command);
+  const trustsBalancer = /\b(gunicorn|uvicorn)\b/.test(command);
   const lines = [
     hasFixedKey && 'import os',
     hasFixedKey && 'SECRET_KEY = os.environ.get("SECRET_KEY")',
@@ -45,8 +45,9 @@ export function django(deployment: Deployment): Needs {
   ].filter(Boolean);
   const isSwitched =
     module !== (env['DJANGO_SETTINGS_MODULE'] ?? SETTINGS_MODULE.exec(code.read('manage.py'))?.[1]);
-  const collects = /collectstatic.*/.exec(code.read('Dockerfile'))?.[0];
-  const lacksManifest = /Manifest\w*Storage/.test(text) && isSwitched && !collects?.includes(module);
+  const collects = deployment.dockerfile.includes('collectstatic');
+  const isInBuild = deployment.dockerfile.includes(module) || code.read('manage.py').includes(module);
+  const lacksManifest = /Manifest\w*Storage/.test(text) && !isInBuild;
   const isReachable = host !== undefined || lacksHosts || setting('ALLOWED_HOSTS')?.includes('*');
   return {
     check: isReachable && (health ? `/${health}` : admin && `/${admin}login/`),
@@ -62,7 +63,8 @@ export function django(deployment: Deployment): Needs {
       lines.length > 0 && [`Add to the end of ${file}:`, ...lines].join('\n    '),
       !servesStatic &&
         'Add whitenoise to your requirements, because Django serves no static files in production.',
-      (collects ? lacksManifest : !servesStatic) &&
+      !command.includes('collectstatic') &&
+        (collects ? lacksManifest : !servesStatic || text.includes('whitenoise')) &&
         `Have the Dockerfile run: python manage.py collectstatic --noinput --settings ${module}`,
       media &&
         !hasProxy &&
@@ -95,9 +97,8 @@ function djangoSettings({ code, env }: Deployment): { module: string; file: stri
 /** BASE_DIR is some levels above the settings, possibly by way of another constant. */
 function baseDirectory(file: string, setting: (name: string) => string | undefined): string {
   const own = setting('BASE_DIR') ?? '';
-  const levels = `${own} ${setting(/[A-Z_]{4,}/.exec(own)?.[0] ?? 'PROJECT_DIR')}`.match(
-    /\.parent\b|dirname/g,
-  )?.length;
+  const constant = /\b[A-Z][A-Z_]{3,}\b/.exec(own)?.[0];
+  const levels = `${own} ${constant && setting(constant)}`.match(/\.parent\b|dirname/g)?.length;
   return (levels && file.split('/').slice(0, -levels).join('/')) || '.';
 }
 

@@ -1,10 +1,10 @@
 import { posix } from 'node:path';
 import { NO_PORT } from '@rollcall/deploy';
-import { DATA_STORE } from '@rollcall/deploy/internal';
 import { mappingAt } from '../../file/values.ts';
 import type { NodeChoice } from '../choose-nodes.ts';
+import { withoutComments } from '../configuration.ts';
 import { routedHosts } from '../https.ts';
-import { isProxy, isWorker } from '../service-kind.ts';
+import { hasDatabaseServer, isProxy, isWorker } from '../service-kind.ts';
 import type { Service } from '../services.ts';
 import { AppCode, type Needs } from './app-code.ts';
 import { FRAMEWORKS } from './table.ts';
@@ -60,6 +60,7 @@ function recognize(
   const others = all.filter((each) => each !== service && each.isEnabled);
   const needs = framework.needs({
     code,
+    dockerfile: withoutComments(dockerfile.text),
     env,
     root,
     host,
@@ -70,11 +71,7 @@ function recognize(
       commandLine || dockerfile.command,
       mappingAt(service['x-rollcall'])['before-deploy'],
     ].join(' '),
-    hasDatabase:
-      others.some(
-        (each) =>
-          DATA_STORE.test(each.baseImage) && /postg|pgvector|timescale|mysql|mariadb/.test(each.baseImage),
-      ) || /^(?!file|sqlite)[\w+]+:\/\//.test(env['DATABASE_URL'] ?? ''),
+    hasDatabase: hasDatabaseServer(service, all),
     hasProxy: others.some(isProxy),
   });
   const ignored = code

@@ -162,3 +162,27 @@ it('adds no migration if the entrypoint would start the server instead', async (
   });
   expect(keys['web']).not.toHaveProperty('before-deploy');
 });
+
+it('recognizes an app whose script has a comment', async () => {
+  const manifest = {
+    scripts: { start: 'node build # port 3000' },
+    devDependencies: { '@sveltejs/kit': '2' },
+  };
+  const files = {
+    Dockerfile: 'FROM node\nWORKDIR /app\nEXPOSE 3000',
+    'package.json': JSON.stringify(manifest),
+  };
+  expect((await init('', SERVER, files)).keys.web.check).toBe('/_app/version.json');
+});
+
+it('finds the uploads despite an unrelated constant, and names collectstatic until it is done', async () => {
+  const files = {
+    Dockerfile: 'FROM python\nWORKDIR /app\nEXPOSE 8000',
+    'manage.py': 'setdefault("DJANGO_SETTINGS_MODULE", "src.shop.settings")',
+    'src/shop/settings.py':
+      'BASE_DIR = Path(__file__).parent.parent\nPROJECT_DIR = BASE_DIR.parent\nMEDIA_ROOT = BASE_DIR / "media"\nMIDDLEWARE = ["whitenoise"]',
+  };
+  const { data, tasks } = await init('', SERVER, files);
+  expect(data.services.web.volumes).toEqual(['media:/app/src/media']);
+  expect(tasks).toContain('collectstatic');
+});

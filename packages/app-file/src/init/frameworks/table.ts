@@ -61,7 +61,7 @@ function rails({ code, env, host, hasDatabase }: Deployment): Needs {
   };
 }
 
-function laravel({ code, env, root, hasDatabase }: Deployment): Needs {
+function laravel({ code, dockerfile, env, root, hasDatabase }: Deployment): Needs {
   const app = code.read('bootstrap/app.php');
   const connection =
     env['DB_CONNECTION'] ?? /'DB_CONNECTION', *'(\w+)'/.exec(code.read('config/database.php'))?.[1];
@@ -74,7 +74,7 @@ function laravel({ code, env, root, hasDatabase }: Deployment): Needs {
     secrets: { APP_KEY: 'the output of `php artisan key:generate --show`' },
     edits: [
       hasSqlite &&
-        !/storage\/database|^USER /m.test(code.read('Dockerfile')) &&
+        !/storage\/database|^USER /m.test(dockerfile) &&
         'Have the Dockerfile create storage/database for the user that PHP runs as.',
       app.includes('withMiddleware') &&
         !app.includes('trustProxies') &&

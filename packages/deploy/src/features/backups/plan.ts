@@ -120,7 +120,7 @@ function migrationSteps(backup: Backup, isMigration: boolean, planning: Planning
   } = planning;
   const { service, kind } = backup.spec.backup;
   const event = 'before the migration';
-  const upgrading = workloads.filter((each) => upgradesData(each, planning));
+  const upgrading = workloads.filter((each) => upgradesApp(each, planning));
   const isAffected =
     isMigration || upgrading.some(({ dependsOn }) => dependsOn.some((each) => each.service === service));
   const hasData = observed.containers.some(
@@ -146,17 +146,22 @@ function migrationSteps(backup: Backup, isMigration: boolean, planning: Planning
   return [step];
 }
 
-/** Whether a service that is alone with its data gets an image that others have built. */
-function upgradesData(workload: Workload | undefined, planning: Planning): boolean {
-  if (!workload?.isPulled || workload.role !== 'backend' || planning.desired.backsUpFirst === false)
+/** Whether a service with data gets an image that others have built. */
+function upgradesApp(workload: Workload, planning: Planning): boolean {
+  if (!workload.isPulled || workload.role !== 'backend' || planning.desired.backsUpFirst === false)
     return false;
   const old = containersOf(workload, planning.observed.containers);
-  const order = workload.strategy?.order ?? safeOrder(old, old, workload.spec);
   return (
-    order === 'stop-first' &&
     old.some(({ spec }) => spec && Object.keys(dataVolumes(spec)).length > 0) &&
     changesImage(workload, planning)
   );
+}
+
+/** The same for a service that is alone with its data. */
+function upgradesData(workload: Workload | undefined, planning: Planning): boolean {
+  if (!workload || !upgradesApp(workload, planning)) return false;
+  const old = containersOf(workload, planning.observed.containers);
+  return (workload.strategy?.order ?? safeOrder(old, old, workload.spec)) === 'stop-first';
 }
 
 function backupStep(backup: Backup, why: string, run: typeof tryNewBackup): Step {
