@@ -9,6 +9,9 @@ export const FILES_DIRECTORY = '/rollcall/files';
 /** The mount of a repository that is a directory on the server. */
 export const REPOSITORY_DIRECTORY = '/rollcall/repository';
 
+/** The volumes of a rehearsal are mounted below this. */
+export const REHEARSAL_DIRECTORY = '/.rollcall-rehearsal';
+
 const text = v.pipe(v.string(), v.nonEmpty());
 /** restic splits tags at commas. */
 const name = v.pipe(v.string(), v.regex(/^[\w.-]+$/));
@@ -52,6 +55,10 @@ export const configSchema = v.object({
   restoreTest: v.exactOptional(v.picklist(['daily', 'weekly', 'monthly', 'never'])),
 });
 
+/** For the subcommands that open no repository. */
+export const dataConfigSchema = v.pick(configSchema, ['service', 'source']);
+
+export type DataConfig = v.InferOutput<typeof dataConfigSchema>;
 export type BackupConfig = v.InferOutput<typeof configSchema>;
 export type RepositoryConfig = BackupConfig['repository'];
 export type Source = BackupConfig['source'];

@@ -1,3 +1,4 @@
 /** For Rollcall's own packages. These names may change in any version. */
 
-export { type BackupRecord, LOCK_NOTICE, parseRecord, RECORD_FILE } from './results.ts';
+export { type DataConfig, REHEARSAL_DIRECTORY } from './config.ts';
+export { type BackupRecord, LOCK_NOTICE, parseRecord, READY_NOTICE, RECORD_FILE } from './results.ts';

@@ -57,6 +57,7 @@ export async function* stream(
     if (stopSignal) setTimeout(() => kill('SIGKILL'), STOP_MS).unref();
   };
   let problem: string | undefined;
+  let cause: BackupError | undefined;
   let stderr = '';
   child.on('error', (error) => (problem = `could not start (${error.message})`));
   child.stderr.setEncoding('utf8').on('data', (more) => (stderr = (stderr + more).slice(-KEPT_STDERR)));
@@ -69,6 +70,7 @@ export async function* stream(
   );
   // A failed write is left to the exit code, but a failed read must not look like the end of the input.
   pipeline(typeof input === 'string' ? [input] : input, child.stdin).catch((error) => {
+    if (error instanceof BackupError) cause = error;
     if (!/^(EPIPE|ECONNRESET|ENOTCONN|ERR_STREAM_)/.test(error.code))
       problem ??= `lost its input (${error.message})`;
   });
@@ -81,7 +83,7 @@ export async function* stream(
     stop();
   }
   signal.throwIfAborted();
-  if (problem) throw new BackupError(failure, `${basename(program)} ${problem}\n${stderr}`.trim());
+  if (problem) throw cause ?? new BackupError(failure, `${basename(program)} ${problem}\n${stderr}`.trim());
 }
 
 /** Returns the lines that a program prints, apart from empty ones. */
@@ -96,4 +98,9 @@ export async function run(command: readonly string[], options: ProgramOptions): 
 
 export function isInstalled(program: string): boolean {
   return (process.env.PATH ?? '').split(':').some((directory) => existsSync(join(directory, program)));
+}
+
+export async function* prefixed<T>(first: T, rest: AsyncIterable<T>): AsyncGenerator<T> {
+  yield first;
+  yield* rest;
 }

@@ -1,19 +1,21 @@
 /** The two halves of reading a snapshot back. They run apart, because the scratch database has no network. */
+
 import { createReadStream } from 'node:fs';
 import { access } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as v from 'valibot';
-import { type BackupConfig, isDump } from './config.ts';
+import { type BackupConfig, type DataConfig, isDump } from './config.ts';
 import { BackupError } from './errors.ts';
 import type { Restic } from './repository/restic.ts';
 import { findSnapshot, listSnapshots } from './repository/snapshots.ts';
 import type { Loaded } from './sources/database.ts';
 import { counted } from './sources/database.ts';
-import { FILES_NAME, filesIn } from './sources/files.ts';
-import { databaseOf, dumpName } from './sources/kinds.ts';
+import { countFiles, FILES_NAME } from './sources/files.ts';
+import { databaseOf, dumpName, isSql } from './sources/kinds.ts';
 import { COPIES_NAME } from './sources/sqlite.ts';
 import { damageWarnings, sqliteWarnings } from './sources/sqlite-files.ts';
 import { shortage } from './space.ts';
+import { loadUpload } from './transfer/import-database.ts';
 
 /** The server runs its init scripts first. */
 const CONNECT_WAIT_MS = 15 * 60_000;
@@ -69,15 +71,9 @@ export async function distinctBytes(restic: Restic, id: string): Promise<number>
   return stats.total_uncompressed_size ?? stats.total_size;
 }
 
-async function countFiles(directory: string): Promise<number> {
-  let count = 0;
-  for await (const _path of filesIn(directory)) count++;
-  return count;
-}
-
 /** Loads a fetched dump. It connects to loopback, so it cannot mistake the live database for the scratch one. */
 export async function loadDump(
-  config: BackupConfig,
+  config: DataConfig,
   directory: string,
   signal: AbortSignal,
   isPartial: boolean,
@@ -86,7 +82,9 @@ export async function loadDump(
   const database = databaseOf(source, { signal, failure: 'LOAD_FAILED' });
   if (!database) throw new BackupError('BAD_CONFIG', `${config.service} has no dump to load`);
   const file = join(directory, dumpName(config));
-  await access(file);
   await database.connect(CONNECT_WAIT_MS);
+  const uploaded = isSql(database) && (await loadUpload(database, directory, isPartial));
+  if (uploaded) return uploaded;
+  await access(file);
   return await database.load(() => createReadStream(file), isPartial);
 }

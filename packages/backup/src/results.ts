@@ -27,6 +27,7 @@ const snapshot = v.object({
 
 /** The snapshots of all of the app's services, newest first. */
 const snapshots = v.array(snapshot);
+const names = v.array(v.string());
 const summary = v.object({ summary: v.string() });
 
 const results = {
@@ -41,6 +42,20 @@ const results = {
   unlock: summary,
   adopt: summary,
   fetch: summary,
+  /** `paths` are the files or directories that were staged, as the service sees them. */
+  receive: v.object({ ...summary.entries, paths: names, warnings: names }),
+  /** `bytes` is the length of its stdout. */
+  export: v.object({ ...summary.entries, bytes: v.number(), warnings: names }),
+  guard: summary,
+  observe: v.object({
+    /** How many there were at first. */
+    tables: v.number(),
+    droppedTables: names,
+    droppedColumns: names,
+    lostRows: v.array(v.object({ table: v.string(), before: v.number(), after: v.number() })),
+    /** The longest; PostgreSQL only. */
+    lock: v.optional(v.object({ table: v.string(), seconds: v.number(), blocksReads: v.boolean() })),
+  }),
   /** `omitted` describes whatever is not as it was in the snapshot. */
   load: v.object({ ...summary.entries, omitted: v.optional(v.array(v.string())) }),
 };
@@ -52,6 +67,9 @@ const failure = v.object({
 
 /** Precedes the host name of a lock's holder, on stderr. */
 export const LOCK_NOTICE = 'Waiting for the repository, which is locked by ';
+
+/** `guard` and `observe` print this line on stderr when they have begun. */
+export const READY_NOTICE = 'Ready until stdin closes.';
 
 /** What a service's backups remember on its server. */
 export const RECORD_FILE = `${STATE_DIRECTORY}/record.json`;

@@ -6,7 +6,7 @@ import { BackupError } from './errors.ts';
 const RESERVE = { bytes: 500e6, share: 0.05 };
 const WATCH_MS = 100;
 
-const megabytes = (bytes: number) => `${Math.ceil(bytes / 1e6)} MB`;
+export const megabytes = (bytes: number) => `${Math.ceil(bytes / 1e6)} MB`;
 
 /** @returns the error to report if writing this much more would leave less than the reserve */
 export function shortage(path: string, bytes = 0): BackupError | undefined {

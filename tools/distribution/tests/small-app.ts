@@ -38,6 +38,7 @@ export async function openSmallApp(prefix: string) {
     name,
     stage,
     image,
+    http,
     terminal,
     rollcall,
     write,

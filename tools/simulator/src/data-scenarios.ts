@@ -1,4 +1,4 @@
-/** The commands that put data at risk, and what must hold once they are resumed: invariants 13 to 16. */
+/** The commands that put data at risk, and what must hold once they are resumed: invariants 13 to 17. */
 import { addUpgradedImages, appWithData, CLUSTER, SITE } from './apps.ts';
 import { DataServer, dataset, LIVE, SAVED } from './data-server.ts';
 import { interruptionsOf } from './explorer.ts';
@@ -157,6 +157,24 @@ export const SCENARIOS = {
   'the first deploy of a preview': previewing(deployed, 'deploy 3 --preview pr-1'),
   'the next deploy of a preview': previewing(withPreview, 'deploy 4 --preview pr-1'),
   'the removal of a preview': { start: withPreview, line: REMOVE_PREVIEW, resume: removePreview },
+  'a rehearsal': {
+    async start() {
+      const server = await deployed();
+      server.host.networks.set('shared', {});
+      for (const { id, networks } of appContainers(server.host))
+        server.host.update(id, { networks: [...networks, 'shared'] });
+      return server;
+    },
+    line: 'deploy 3 --rehearse',
+    async resume(server) {
+      if (JSON.stringify([...server.host.volumes]).includes('saved data'))
+        throw server.error('17: a rehearsal has left data behind');
+      await server.fork().succeed('rollback');
+      await server.succeed('deploy 3 --rehearse');
+      requireNone(server, /rehearsal/);
+      await requireServing(server, '17: a rehearsal changes nothing', LIVE);
+    },
+  },
   'an upgrade': {
     async start() {
       const server = await deployed();

@@ -1,4 +1,5 @@
-/** A host whose app has data, backups and previews, and invariant 15. */
+/** A host whose app has data, backups and previews, and invariants 15 and 17. */
+import { isDeepStrictEqual } from 'node:util';
 import { CLUSTER_LABEL } from '@rollcall/deploy';
 import { vi } from 'vitest';
 import { type App, addGatewayImage, addImages, CLUSTER, PGDATA, SITE } from './apps.ts';
@@ -101,7 +102,38 @@ export class DataServer extends Simulation {
   }
 
   protected override judge(call: EngineCall): string | undefined {
+    if (call.line.includes('--rehearse')) return this.#harmOfRehearsal(call);
     return (call.line.includes('--preview') && this.#harm(call)) || super.judge(call);
+  }
+
+  #harmOfRehearsal({ before, holds }: EngineCall): string | undefined {
+    const { host } = this;
+    const production = appContainers(before).filter(({ desired }) => !desired?.oneOff);
+    const volumes = production.flatMap(({ mounts }) => mounts.map(({ source }) => source));
+    const oneOffs = host.all.filter(({ desired }) => desired?.oneOff);
+    const copies = oneOffs.filter(({ desired }) => desired?.spec.service);
+    if (
+      production.some((each) => host.find(each.id) !== each) ||
+      volumes.some((name) => !isDeepStrictEqual(host.volumes.get(name), before.volumes.get(name)))
+    )
+      return '17: a rehearsal has changed production';
+    if (
+      oneOffs.some(({ mounts }) =>
+        mounts.some(({ source, isWritable }) => isWritable && volumes.includes(source)),
+      )
+    )
+      return "17: a rehearsal can write to production's data";
+    if (
+      copies.some(
+        ({ networks, files }) =>
+          networks.some((name) => !name.includes('rehearsal')) ||
+          Object.values(files).join().includes(this.repository),
+      )
+    )
+      return '17: the copy can reach production or its backups';
+    return copies.some(({ state }) => state === 'running') && holds(CLUSTER)
+      ? '17: a rehearsal would block a rollback'
+      : undefined;
   }
 
   #harm({ before, changesApp }: EngineCall): string | undefined {

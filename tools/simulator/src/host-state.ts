@@ -31,6 +31,8 @@ export interface MemoryContainer extends EngineContainer {
   readonly drainedAt?: number | undefined;
   /** Set while it is stopping or runs a one-off command. */
   readonly exit?: { readonly at: number; readonly code: number } | undefined;
+  /** Its program has begun, and runs until its stdin closes. */
+  readonly awaitsInput?: boolean;
   /** What its program has yet to do. */
   readonly actions?: readonly (Action & { readonly at: number })[];
 }

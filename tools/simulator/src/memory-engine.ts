@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import { PassThrough } from 'node:stream';
+import { READY_NOTICE } from '@rollcall/backup/internal';
 import {
   CliError,
   copyVolume,
@@ -22,6 +23,7 @@ import { INIT } from './memory-images.ts';
 import type { MemoryNodes } from './memory-nodes.ts';
 
 const RUNTIME_MANIFEST = '/opt/rollcall/node_modules/@rollcall/handler/package.json';
+const ATTACHED_POLL_MS = 200;
 const LOG = { Type: 'none', Config: {} };
 
 /** The connection of one command to the host. */
@@ -78,6 +80,11 @@ async function outputOf(id: string, host: MemoryHost, link: Link, signal?: Abort
 
 function attachedPrograms(host: MemoryHost, link: Link): Pick<Engine['processes'], 'start'> {
   async function* frames(id: string) {
+    if (host.find(id)?.awaitsInput) yield { stream: 'stderr', bytes: Buffer.from(READY_NOTICE) } as const;
+    while (host.find(id)?.state === 'running' && !host.get(id).actions) {
+      await link.sleep(ATTACHED_POLL_MS);
+      if (host.find(id)?.exit) await link.call('logs', () => undefined);
+    }
     yield { stream: 'stdout', bytes: Buffer.from(await outputOf(id, host, link)) } as const;
   }
   return {
@@ -85,9 +92,11 @@ function attachedPrograms(host: MemoryHost, link: Link): Pick<Engine['processes'
       signal.throwIfAborted();
       await link.call('start', () => host.start(id));
       return {
-        stdin: new PassThrough(),
+        stdin: Object.assign(new PassThrough().resume(), {
+          end: () => void link.call('close stdin', () => host.closeStdin(id)),
+        }),
         output: frames(id),
-        exitCode: async () => Number(!host.outputs[id]?.startsWith('{"result"')),
+        exitCode: async () => Number(host.outputs[id]?.startsWith('{"error"') ?? false),
         resize: async () => {},
         kill: async () => false,
       };
@@ -154,6 +163,7 @@ function containerEffects(host: MemoryHost): Effects<Engine> {
         : host.find(id)?.files[path];
     },
     fileSize: (id, path) => host.find(id)?.files[path]?.length,
+    memoryUsage: () => 0,
     userOf: (id) => host.get(id).desired?.spec.user ?? '',
     creation(id) {
       const found = host.find(id);

@@ -1,4 +1,5 @@
 /** The state of a Docker host. Its records are immutable, so a copy is cheap. */
+
 import {
   CliError,
   containerEndpoints,
@@ -19,6 +20,7 @@ import { portOptions } from '../../../packages/drivers/src/docker/balancer-ports
 import type { Dataset, Files, HostState, MemoryContainer, SavedSnapshot } from './host-state.ts';
 import { backupProgram } from './memory-backup.ts';
 import { MemoryImages } from './memory-images.ts';
+import { emptyGuardedVolumes, resultAtEnd, sharedWith } from './memory-rehearsal.ts';
 import { wrongData } from './whole-data.ts';
 
 export type { MemoryContainer };
@@ -117,6 +119,8 @@ export class MemoryHost implements HostState {
       this.writeVolume(source, {});
       return { type: 'volume', source, path, isWritable: !isReadOnlyVolume(volume) };
     });
+    const lender = sharedWith({ desired }, 'VolumesFrom');
+    if (lender) mounts.push(...this.get(lender).mounts);
     const policy = oneOff ? 'no' : restartPolicyOf(spec.extras, desired.finishing);
     const networks = containerEndpoints(desired, cluster)
       .slice(0, 1)
@@ -143,13 +147,20 @@ export class MemoryHost implements HostState {
     if (port && this.all.some(({ published }) => published[0]?.port === port.port))
       throw new CliError('PORT_TAKEN', `port ${port.port} is already allocated`);
     if (port) this.update(id, { published: [port] });
+    const namespace = sharedWith(container, 'PidMode');
+    if (namespace && !this.find(namespace)) throw new CliError('ENGINE_FAILED', 'its PID namespace is gone');
+    if (resultAtEnd(container)) {
+      this.update(id, { state: 'running', startedAt: this.now, awaitsInput: true });
+      return;
+    }
     let at = this.now;
     const actions = backupProgram(this, container)?.map((each) => {
       at += each.takesMs;
       return { ...each, at };
     });
     // A scratch database runs until it is stopped.
-    const isBrief = desired?.oneOff && !actions && desired.oneOff.command[0] !== 'postgres';
+    const isBrief =
+      desired?.oneOff && !actions && !desired.oneOff.standsIn && desired.oneOff.command[0] !== 'postgres';
     const runMs = isBrief ? ONE_OFF_MS : Number(env['RUN_SECONDS'] ?? 0) * 1000;
     const exit = runMs > 0 ? { at: this.now + runMs, code: 0 } : undefined;
     this.update(id, { state: 'running', exitCode: 0, wasStopped: false, startedAt: this.now, exit });
@@ -185,10 +196,20 @@ export class MemoryHost implements HostState {
     if (!container) return;
     const { id, desired, mounts, startedAt } = container;
     this.containers.delete(id);
+    for (const each of this.all)
+      if (isActive(each) && sharedWith(each, 'PidMode') === id) this.#exit(each.id, KILLED);
     for (const name of Object.values(container.runtimeVolumes ?? {})) this.removeVolume(name);
     if (startedAt !== undefined && !desired?.oneOff) return;
-    const named = Object.values({ ...desired?.spec.volumes, ...desired?.inheritedVolumes }).map(volumeSource);
-    for (const { source } of mounts) if (!named.includes(source)) this.removeVolume(source);
+    const given = { ...desired?.spec.volumes, ...desired?.inheritedVolumes };
+    for (const { source, path } of mounts) if (!volumeSource(given[path] ?? path)) this.removeVolume(source);
+  }
+
+  closeStdin(id: string): void {
+    const container = this.find(id);
+    if (!container?.awaitsInput) return;
+    emptyGuardedVolumes(this, container);
+    this.outputs = { ...this.outputs, [id]: JSON.stringify({ result: resultAtEnd(container) }) };
+    this.#exit(id, 0);
   }
 
   writeVolume(name: string, files: Files): void {
@@ -212,7 +233,8 @@ export class MemoryHost implements HostState {
   /** Cuts the power, and boots again. */
   reboot(): void {
     const returning = this.all.filter(startsAtBoot);
-    for (const { id } of this.all.filter(isActive)) this.#exit(id, POWER_CUT);
+    for (const { id } of this.all.filter(isActive)) if (this.find(id)) this.#exit(id, POWER_CUT);
+    for (const { id } of this.all.filter(({ desired }) => desired?.oneOff?.attachment)) this.remove(id);
     for (const { id } of returning) this.start(id);
   }
 

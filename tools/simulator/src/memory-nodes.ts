@@ -91,7 +91,7 @@ export class MemoryNodes {
   }
 
   #probe(address: string): object {
-    const node = this.#host.find(address);
+    const node = this.#host.find(address) ?? this.#host.all.find(({ desired }) => desired?.node === address);
     return node?.state === 'running' ? { status: this.#fails(node) ? 500 : 200 } : { error: 'ECONNREFUSED' };
   }
 

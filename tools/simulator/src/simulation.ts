@@ -121,6 +121,7 @@ export class Simulation {
   strike({ kind, after }: Fault, call: string): void {
     this.transcript += `* ${kind} at call ${after} (${call})\n`;
     if (kind === 'reboot') this.host.reboot();
+    if (kind === 'kill') for (const { id } of this.host.all) this.host.closeStdin(id);
   }
 
   async succeed(line: string): Promise<Outcome> {

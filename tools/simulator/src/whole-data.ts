@@ -7,8 +7,9 @@ import { MemoryFiles } from './memory-files.ts';
 export function differences(host: HostState, { cluster, files }: Dataset): string[] {
   return host.all.flatMap((container) => {
     const { name, state, labels, desired } = container;
-    // No client can reach a scratch database.
-    const isIsolated = desired?.spec.extras?.hostConfig?.['NetworkMode'] === 'none';
+    // No client can reach a scratch database, or the copy of a rehearsal.
+    const isIsolated =
+      desired?.spec.extras?.hostConfig?.['NetworkMode'] === 'none' || 'rollcall.rehearsal' in labels;
     if (state !== 'running' || labels[CLUSTER_LABEL] !== cluster || isIsolated) return [];
     return Object.entries(files[desired?.spec.service ?? ''] ?? {}).flatMap(([path, text]) => {
       const found = new MemoryFiles(host, container).read(path);

@@ -15,6 +15,7 @@ export interface AppService extends Omit<Workload, 'spec' | 'imageId'> {
   readonly spec: Omit<Spec, 'image' | 'secrets'>;
   /** Nodes only: `expose`, and the targets of `ports`, such as `9000/tcp`. */
   readonly declaredPorts?: readonly string[];
+  readonly rehearsePaths?: readonly string[];
   /** The `NAME=VALUE` lines of `x-rollcall.set`. */
   readonly settings: readonly string[];
   /** By the name under which a spec lists them. */

@@ -204,6 +204,7 @@ function nodeService(base: AppService, keys: NodeKeys, own: ServiceExtension, re
   return {
     ...base,
     role: 'backend',
+    ...(own['rehearse-paths'] && { rehearsePaths: own['rehearse-paths'] }),
     declaredPorts: [
       ...(keys.expose ?? []),
       ...(keys.ports ?? []).map(({ target, protocol = 'tcp' }) => `${target}/${protocol}`),

@@ -112,6 +112,7 @@ export const clusterExtension = mapping(
     preview: previewKeys,
     notify: notifyKeys,
     backup: backupKeys,
+    rehearse: boolean,
     https: boolean,
     http: port,
     'https-port': port,
@@ -188,6 +189,8 @@ const settings = v.pipe(
   ),
 );
 
+const pagePath = scalar('must be a path such as /orders?page=2', (path) => /^\/\S*$/.exec(path.trim())?.[0]);
+
 const containerPath = scalar('must be an absolute path in the container, such as /app/cache', (path) =>
   /^\/[^*]*$/.test(path.trim()) ? mountPath(path.trim()) : undefined,
 );
@@ -205,6 +208,7 @@ export const serviceExtension = mapping(
     port: appPort,
     check,
     'before-deploy': command,
+    'rehearse-paths': v.lazy((value) => (Array.isArray(value) ? v.array(pagePath) : asList(pagePath))),
     set: settings,
     plain: boolean,
     ...containerKeys,

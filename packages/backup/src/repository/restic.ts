@@ -6,7 +6,7 @@ import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { BackupError, type BackupErrorCode, hasCode } from '../errors.ts';
-import { CONFINE } from '../program.ts';
+import { type Chunks, CONFINE, stream } from '../program.ts';
 import { LOCK_NOTICE } from '../results.ts';
 import type { Access } from './access.ts';
 import { diagnose, readLine } from './diagnosis.ts';
@@ -66,6 +66,14 @@ export class Restic {
     const child = spawn(...this.#commandLine(args), { env: this.#access.env, stdio: 'inherit' });
     this.#signal.addEventListener('abort', () => child.kill('SIGINT'));
     return (await once(child, 'close'))[0] ?? 1;
+  }
+
+  stream(args: readonly string[]): Chunks {
+    return stream(this.#commandLine(args).flat(), {
+      env: this.#access.env,
+      signal: this.#signal,
+      failure: 'LOAD_FAILED',
+    });
   }
 
   /** A real restore needs chmod for its files, and writes nothing to the repository. */

@@ -35,3 +35,9 @@ export function ignoreMissing(error: NodeJS.ErrnoException): undefined {
   if (error.code !== 'ENOENT') throw error;
   return undefined;
 }
+
+export async function countFiles(directory: string): Promise<number> {
+  let count = 0;
+  for await (const _path of filesIn(directory)) count++;
+  return count;
+}

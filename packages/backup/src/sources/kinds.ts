@@ -1,4 +1,4 @@
-import type { BackupConfig, Source } from '../config.ts';
+import type { DataConfig, Source } from '../config.ts';
 import type { ProgramOptions } from '../program.ts';
 import { Custom } from './custom.ts';
 import type { Database } from './database.ts';
@@ -12,6 +12,10 @@ export function databaseOf(source: Source, options: ProgramOptions): Database | 
   return source.kind === 'custom' ? new Custom(source, options) : undefined;
 }
 
-export function dumpName({ service, source }: BackupConfig): string {
+export function dumpName({ service, source }: DataConfig): string {
   return `${service}.${source.kind === 'custom' ? 'dump' : 'sql'}`;
+}
+
+export function isSql(database: Database | undefined): database is Postgres | Mysql {
+  return database instanceof Postgres || database instanceof Mysql;
 }

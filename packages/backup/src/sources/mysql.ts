@@ -1,7 +1,7 @@
 /** The databases and accounts of a MySQL or MariaDB server, as one SQL script. */
 
 import { BackupError } from '../errors.ts';
-import { type Chunks, isInstalled, lines, type ProgramOptions, run, stream } from '../program.ts';
+import { type Chunks, isInstalled, lines, type ProgramOptions, prefixed, run, stream } from '../program.ts';
 import {
   type Address,
   contentOf,
@@ -21,7 +21,7 @@ import { listRoutines, routineScript } from './mysql-routines.ts';
 import { adaptAccounts, isGrantOnObject, quoted } from './mysql-script.ts';
 
 /** These belong to one installation: their layout changes between versions, and the image sets their passwords. */
-const SYSTEM_DATABASES = `('mysql', 'sys', 'information_schema', 'performance_schema', '#mysql50#lost+found')`;
+export const SYSTEM_DATABASES = `('mysql', 'sys', 'information_schema', 'performance_schema', '#mysql50#lost+found')`;
 const SYSTEM_USERS = /^(|root|healthcheck|debian-sys-maint|mariadb\.sys|mysql\..+)$/;
 /** A table, a column or a routine does not exist. */
 const NO_OBJECT = /^ERROR (1146|1054|1305) /;
@@ -42,7 +42,9 @@ export class Mysql implements Database {
   readonly #options: ProgramOptions;
   readonly #client: string[];
   readonly #dumper: string[];
-  readonly #isRoot: boolean;
+  readonly isRoot: boolean;
+  /** The database that the image creates. */
+  readonly main = variable('DATABASE');
   isMariadb = false;
 
   /** @param address a socket is that of a restore test's server, whose root has no password */
@@ -59,7 +61,7 @@ export class Mysql implements Database {
     this.#client = [client, ...args, '--connect-timeout=20', '--batch', '--raw', '--skip-column-names'];
     this.#client.push('--binary-mode', '--comments');
     this.#dumper = [dumper, ...args, '--single-transaction', '--comments', '--events', '--no-tablespaces'];
-    this.#isRoot = user === 'root';
+    this.isRoot = user === 'root';
     this.#options = { ...options, env: { ...process.env, MYSQL_PWD: password } };
   }
 
@@ -74,7 +76,7 @@ export class Mysql implements Database {
   }
 
   async survey(): Promise<Survey> {
-    const tables = await this.#tables();
+    const tables = await this.tables();
     const { length } = tables.filter(({ engine }) => /^(MyISAM|Aria)$/.test(engine));
     const warning = `The dump is consistent under writes only for InnoDB, and not for ${counted(length, 'MyISAM or Aria table')}.`;
     const hidden = (await listRoutines(this))
@@ -84,18 +86,18 @@ export class Mysql implements Database {
           `${title} is not saved, because the app's user cannot read it. A restore takes it from the init scripts.`,
       );
     return {
-      content: contentOf(tables, variable('DATABASE')),
+      content: contentOf(tables, this.main),
       warnings: [...(length > 0 ? [warning] : []), ...hidden],
     };
   }
 
   /** A view needs the privileges of its definer, but a privilege on a table needs that table. */
-  async *dump(): Chunks {
-    const accounts = this.#isRoot ? await this.#accounts() : [];
+  async *dump(except: readonly string[] = []): Chunks {
+    const accounts = this.isRoot ? await this.#accounts() : [];
     yield script(['SET NAMES utf8mb4', ...accounts.filter((each) => !isGrantOnObject(each))]);
-    const databases = await this.#databases();
+    const databases = (await this.databases()).filter((name) => !except.includes(name));
     const dialect = this.isMariadb ? '--loose-dump-history' : '--loose-set-gtid-purged=OFF';
-    const routines = await listRoutines(this);
+    const routines = (await listRoutines(this)).filter(({ database }) => !except.includes(database));
     const areReadable = routines.every(({ isReadable }) => isReadable);
     for (const routine of areReadable ? [] : routines) {
       const [row = ''] = await this.query(`SHOW CREATE DATABASE IF NOT EXISTS ${quoted(routine.database)}`);
@@ -109,14 +111,16 @@ export class Mysql implements Database {
     yield script(accounts.filter(isGrantOnObject));
   }
 
-  async load(dump: Dump, isPartial = false): Promise<Loaded> {
-    if (this.#isRoot) await this.query(LOAD_SETTINGS);
+  /** @param prepare runs on the emptied server */
+  async load(dump: Dump, isPartial = false, prepare?: () => Promise<void>): Promise<Loaded> {
+    if (this.isRoot) await this.query(LOAD_SETTINGS);
     const initial = new Map<string, string>();
     for (const routine of await listRoutines(this))
       if (routine.isReadable && !routine.isPlaceholder)
         initial.set(routine.title, await routineScript(this, routine));
-    await this.query(script((await this.#databases()).map((name) => `DROP DATABASE ${quoted(name)}`)));
+    await this.query(script((await this.databases()).map((name) => `DROP DATABASE ${quoted(name)}`)));
 
+    await prepare?.();
     const omissions = new Omissions();
     const grants: string[] = [];
     const plugins = await this.query(
@@ -138,8 +142,27 @@ export class Mysql implements Database {
       if (creation) await this.query(creation);
       else omissions.add(`${title}, which is neither in the snapshot nor in the init scripts`);
     }
-    if (this.#isRoot) await this.#resetAppPassword();
-    return { summary: describeTables(await this.#tables()), omitted: omissions.list() };
+    if (this.isRoot) await this.#resetAppPassword();
+    return { summary: describeTables(await this.tables()), omitted: omissions.list() };
+  }
+
+  /** Replaces one database with what a script creates. @returns what was omitted */
+  async replace(
+    database: string,
+    options: string,
+    statements: Chunks,
+    isPartial: boolean,
+  ): Promise<string[]> {
+    const name = quoted(database);
+    const omissions = new Omissions();
+    if (this.isRoot) await this.query(LOAD_SETTINGS);
+    await this.query(`DROP DATABASE IF EXISTS ${name}; CREATE DATABASE ${name} ${options}`);
+    await this.#execute(
+      prefixed(Buffer.from(`USE ${name};\n`), statements),
+      omissions,
+      isPartial ? SERVER_ERROR : undefined,
+    );
+    return omissions.list();
   }
 
   /** @param tolerated the errors that become omissions */
@@ -155,7 +178,7 @@ export class Mysql implements Database {
       else if (/^ERROR \d/.test(line)) fatal ??= line;
     };
     // A binary log would double the size of the restored data.
-    const unlogged = this.#isRoot ? ['--init-command=SET sql_log_bin = 0'] : [];
+    const unlogged = this.isRoot ? ['--init-command=SET sql_log_bin = 0'] : [];
     await run([...this.#client, ...unlogged, ...(tolerated ? ['--force'] : [])], {
       ...this.#options,
       input,
@@ -192,12 +215,12 @@ export class Mysql implements Database {
     return [...creations, ...(await this.query(script([...queries, ...grants])))];
   }
 
-  async #databases(): Promise<string[]> {
+  async databases(): Promise<string[]> {
     const from = `information_schema.schemata WHERE schema_name NOT IN ${SYSTEM_DATABASES} ORDER BY 1`;
     return (await this.rows(['schema_name'], from)).flat();
   }
 
-  async #tables(): Promise<(Table & { engine: string })[]> {
+  async tables(): Promise<(Table & { engine: string })[]> {
     const from = `information_schema.tables WHERE table_schema NOT IN ${SYSTEM_DATABASES}
       AND table_type IN ('BASE TABLE', 'SYSTEM VERSIONED')`;
     const rows = await this.rows(['table_schema', 'table_name', 'engine'], from);

@@ -11,14 +11,16 @@ export interface Adaptations {
   readonly isPartial: boolean;
 }
 
-const NAME = '(?:"[^"]*"|[^\\s".,();])+';
+export const NAME = '(?:"[^"]*"|[^\\s".,();])+';
 const SCHEMA = new RegExp(`^CREATE SCHEMA (${NAME});\n$`);
 const TIMESCALE = new RegExp(`^CREATE EXTENSION IF NOT EXISTS timescaledb WITH SCHEMA (${NAME});\n$`);
 const COPY = new RegExp(`^COPY ((${NAME})\\.${NAME}) (?:\\((.*)\\))? FROM stdin;\n$`, 's');
 const EMPTY_PATH = "SELECT pg_catalog.set_config('search_path', '', false);\n";
 
+export const startsRows = (statement: string) => /^COPY .* FROM stdin\b[^\n]*;\n$/is.test(statement);
+
 const literal = (text: string) => `E'${text.replace(/['\\]/g, '$&$&')}'`;
-const block = (body: string) => `DO ${literal(`BEGIN ${body} END`)};\n`;
+export const block = (body: string) => `DO ${literal(`BEGIN ${body} END`)};\n`;
 const warning = (text: string) => `RAISE WARNING '${OMITTED}% (%)', ${literal(text)}, SQLERRM;`;
 
 export function adaptStatements(
@@ -58,41 +60,59 @@ function tableFor(statement: string): string {
     EXCEPTION WHEN OTHERS THEN PERFORM pg_terminate_backend(pg_backend_pid()), pg_sleep(60);`);
 }
 
-/** Passes each line of SQL to `rewrite`, together with the lines over which its quoted text continues. */
-async function* rewriteStatements(
+/** Passes each line of SQL to `rewrite`, together with the lines over which its quoted text continues. An omitted COPY takes its rows along. */
+export async function* rewriteStatements(
   dump: AsyncIterable<Buffer>,
   rewrite: (statement: string) => string,
 ): AsyncGenerator<Buffer> {
   let begun = '';
   let quote: string | undefined;
   let isInRows = false;
-  yield* rewriteLines(dump, (line) => {
-    if (isInRows) {
-      isInRows = line !== '\\.\n';
-      return line;
-    }
-    if (quote === undefined && line.startsWith('\\')) return line;
-    quote = openQuoteAfter(line, quote);
-    begun += line;
-    if (quote !== undefined) return '';
-    const statement = begun;
-    begun = '';
-    isInRows = statement.startsWith('COPY ') && statement.endsWith(' FROM stdin;\n');
-    return rewrite(statement);
-  });
+  let isOmitted = false;
+  yield* rewriteLines(
+    dump,
+    (line) => {
+      if (isInRows) {
+        isInRows = line !== '\\.\n';
+        return isOmitted ? '' : line;
+      }
+      if (quote === undefined && line.startsWith('\\')) return rewrite(line);
+      quote = openQuoteAfter(line, quote);
+      begun += line;
+      if (quote !== undefined) return '';
+      const statement = begun;
+      begun = '';
+      isInRows = startsRows(statement);
+      const rewritten = rewrite(statement);
+      isOmitted = rewritten === '';
+      return rewritten;
+    },
+    () => isInRows && isOmitted,
+  );
   yield Buffer.from(begun, 'latin1');
 }
 
 /** pg_dump doubles a quote within a string, which reads like two strings. It quotes any name with a dollar sign. */
 function openQuoteAfter(line: string, before: string | undefined): string | undefined {
-  const opening = /['"]|\$(?:[A-Za-z_]\w*)?\$|--/g;
+  const opening = /\bE'|['"]|\$(?:[A-Za-z_]\w*)?\$|--|\/\*/g;
   for (let quote = before; quote !== '--'; ) {
     if (quote !== undefined) {
-      const end = line.indexOf(quote, opening.lastIndex);
-      if (end < 0) return quote;
-      opening.lastIndex = end + quote.length;
+      const end = endOfQuote(line, quote, opening.lastIndex);
+      if (end === undefined) return quote;
+      opening.lastIndex = end;
     }
     quote = opening.exec(line)?.[0] ?? '--';
   }
   return undefined;
+}
+
+/** Only other programs write block comments, and strings with escapes. */
+function endOfQuote(line: string, quote: string, from: number): number | undefined {
+  if (quote === "E'") {
+    for (const { 0: found, index } of line.slice(from).matchAll(/\\.|''?/g))
+      if (found === "'") return from + index + 1;
+    return undefined;
+  }
+  const end = line.indexOf(quote === '/*' ? '*/' : quote, from);
+  return end < 0 ? undefined : end + quote.length;
 }

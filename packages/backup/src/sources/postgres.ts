@@ -18,8 +18,10 @@ import {
 import { withExistingRoles, withForcedDrop } from './postgres-script.ts';
 import { type Adaptations, adaptStatements, OMITTED } from './postgres-statements.ts';
 
-const PSQL = ['psql', '--no-psqlrc', '--no-password', '--quiet', '-At', '--set=ON_ERROR_STOP=1'];
-const hex = (name: string) => `encode(convert_to(${name}, 'UTF8'), 'hex')`;
+export const PSQL = ['psql', '--no-psqlrc', '--no-password', '--quiet', '-At', '--set=ON_ERROR_STOP=1'];
+export const hex = (name: string) => `encode(convert_to(${name}, 'UTF8'), 'hex')`;
+
+export const identifier = (name: string) => `"${name.replaceAll('"', '""')}"`;
 
 /** Tables of extensions do not count, because PostGIS fills one by itself. A table may be dropped meanwhile. */
 const TABLES = `
@@ -48,8 +50,10 @@ const FINISH_TIMESCALE = `
 const UNDEFINED_NAME = /: +(42883|42P01|42704): /;
 
 export class Postgres implements Database {
-  readonly #options: ProgramOptions;
+  readonly options: ProgramOptions;
   readonly user = imageVariable('POSTGRES_USER') ?? 'postgres';
+  /** The database that the image creates. */
+  readonly main = imageVariable('POSTGRES_DB') ?? this.user;
 
   constructor({ host, port }: Address, options: ProgramOptions) {
     const env = {
@@ -62,30 +66,37 @@ export class Postgres implements Database {
       PGDATABASE: 'postgres',
       PGCONNECT_TIMEOUT: '20',
     };
-    this.#options = { ...options, env };
+    this.options = { ...options, env };
   }
 
   async connect(waitMs: number): Promise<void> {
     const isUp = () =>
-      run(['pg_isready'], this.#options).then(
+      run(['pg_isready'], this.options).then(
         () => true,
         () => false,
       );
-    await waitUntil(isUp, waitMs, this.#options.signal);
+    await waitUntil(isUp, waitMs, this.options.signal);
   }
 
   async survey(): Promise<Survey> {
     return {
-      content: contentOf(await this.#tables(), imageVariable('POSTGRES_DB') ?? this.user),
+      content: contentOf(await this.tables(), this.main),
       warnings: [],
     };
   }
 
   /** Without `--clean`, the dump lacks the settings of the database `postgres`. */
-  dump(): Chunks {
+  dump(except: readonly string[] = []): Chunks {
     return stream(
-      ['pg_dumpall', '--no-password', '--clean', '--if-exists', '--no-tablespaces'],
-      this.#options,
+      [
+        'pg_dumpall',
+        '--no-password',
+        '--clean',
+        '--if-exists',
+        '--no-tablespaces',
+        ...except.map((name) => `--exclude-database=${identifier(name)}`),
+      ],
+      this.options,
     );
   }
 
@@ -93,26 +104,45 @@ export class Postgres implements Database {
   async load(dump: Dump, isPartial = false): Promise<Loaded> {
     let omitted = await this.#attempt(dump, { hasSearchPath: isPartial, isPartial });
     if (!omitted) {
-      for (const database of await this.#databases()) await this.query(DROP_SUBSCRIPTIONS, database);
+      for (const database of await this.databases()) await this.query(DROP_SUBSCRIPTIONS, database);
       omitted = (await this.#attempt(dump, { hasSearchPath: true, isPartial })) ?? [];
     }
-    // A dump has no statistics, without which the app's first queries would be slow.
-    for (const database of ['template1', ...(await this.#databases())])
-      await this.query(
-        `\\set ON_ERROR_STOP ${!isPartial}\nSET statement_timeout = 0; ${FINISH_TIMESCALE}\n\\unset ON_ERROR_STOP\nANALYZE`,
-        database,
-      );
-    return { summary: describeTables(await this.#tables()), omitted };
+    for (const database of ['template1', ...(await this.databases())]) await this.finish(database, isPartial);
+    return { summary: describeTables(await this.tables()), omitted };
   }
 
-  /** @returns what was omitted; undefined if the dump may need a search path */
+  /** A dump has no statistics, without which the app's first queries would be slow. */
+  async finish(database: string, isPartial: boolean): Promise<void> {
+    await this.query(
+      `\\set ON_ERROR_STOP ${!isPartial}\nSET statement_timeout = 0; ${FINISH_TIMESCALE}\n\\unset ON_ERROR_STOP\nANALYZE`,
+      database,
+    );
+  }
+
+  /** Whether `DROP DATABASE` can close the connections to it. */
+  async canForce(): Promise<boolean> {
+    return Number(await this.query('SHOW server_version_num')) >= 130_000;
+  }
+
   async #attempt(dump: Dump, adaptations: Adaptations): Promise<string[] | undefined> {
-    const { hasSearchPath, isPartial } = adaptations;
-    const canForce = Number(await this.query('SHOW server_version_num')) >= 130_000;
+    const canForce = await this.canForce();
     await this.query(dropDatabases(canForce ? '(FORCE)' : ''));
     const roles = await this.query(
       'SELECT quote_ident(rolname) FROM pg_roles ORDER BY rolname <> session_user',
     );
+    return await this.execute(
+      withExistingRoles(canForce ? withForcedDrop(dump()) : dump(), roles),
+      adaptations,
+    );
+  }
+
+  /** @returns what was omitted; undefined if the script may need a search path */
+  async execute(
+    script: AsyncIterable<Buffer>,
+    adaptations: Adaptations,
+    database = 'postgres',
+  ): Promise<string[] | undefined> {
+    const { hasSearchPath, isPartial } = adaptations;
     const omissions = new Omissions();
     let lacksName = false;
     const onStderr = (line: string) => {
@@ -124,14 +154,11 @@ export class Postgres implements Database {
       else if (isPartial && /^\S+ ?: +COPY /.test(line))
         omissions.add(`the rows of ${/COPY ([^,]+)/.exec(line)?.[1]}`);
     };
-    const input = adaptStatements(
-      withExistingRoles(canForce ? withForcedDrop(dump()) : dump(), roles),
-      adaptations,
-    );
     try {
       await run([...PSQL, '--set=VERBOSITY=verbose', `--set=ON_ERROR_STOP=${!isPartial}`], {
-        ...this.#options,
-        input,
+        ...this.options,
+        env: { ...this.options.env, PGDATABASE: database },
+        input: adaptStatements(script, adaptations),
         onStderr,
       });
       return omissions.list();
@@ -142,14 +169,14 @@ export class Postgres implements Database {
   }
 
   /** A connection limit of -2 marks a database whose removal was interrupted. */
-  async #databases(): Promise<string[]> {
+  async databases(): Promise<string[]> {
     const sql = `SELECT ${hex('datname')} FROM pg_database WHERE datallowconn AND datconnlimit <> -2 AND datname <> 'template1'`;
     return (await this.query(sql)).map(fromHex);
   }
 
-  async #tables(): Promise<Table[]> {
+  async tables(): Promise<Table[]> {
     const tables: Table[] = [];
-    for (const database of await this.#databases()) {
+    for (const database of await this.databases()) {
       for (const row of await this.query(TABLES, database))
         tables.push({ database, name: fromHex(row.slice(0, -2)), hasRows: row.endsWith('|t') });
     }
@@ -157,6 +184,6 @@ export class Postgres implements Database {
   }
 
   query(input: string, database = 'postgres'): Promise<string[]> {
-    return lines(PSQL, { ...this.#options, input, env: { ...this.#options.env, PGDATABASE: database } });
+    return lines(PSQL, { ...this.options, input, env: { ...this.options.env, PGDATABASE: database } });
   }
 }

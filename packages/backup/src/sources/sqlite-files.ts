@@ -9,6 +9,7 @@ import { filesIn, ignoreMissing } from './files.ts';
 
 const HEADER = Buffer.from('SQLite format 3\0');
 export const DAMAGED = /malformed|not a database|unsupported file format/;
+export const SQLITE_SUFFIXES = ['', '-wal', '-shm', '-journal'];
 export const SQLITE = ['sqlite3', '-batch', '-bail', '-init', '/dev/null'];
 
 /** Returns undefined if the file is not a database. Names are no guide: they range from `db.sqlite3` to `data`. */
@@ -20,6 +21,14 @@ export async function databaseStats(path: string): Promise<Stats | undefined> {
   } finally {
     await file.close();
   }
+}
+
+/** @returns their paths without the directory */
+export async function findDatabases(directory: string): Promise<string[]> {
+  const paths: string[] = [];
+  for await (const path of filesIn(directory))
+    if (await databaseStats(path).catch(ignoreMissing)) paths.push(path.slice(directory.length));
+  return paths.sort();
 }
 
 /** Names the damaged databases among restored files. It does not fail for them, because the other files are still needed. */

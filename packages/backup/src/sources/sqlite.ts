@@ -10,13 +10,12 @@ import type { Restic } from '../repository/restic.ts';
 import type { Files } from '../repository/save.ts';
 import { contentOf, type Survey, type Table } from './database.ts';
 import { filesIn, ignoreMissing, surveyVolumes } from './files.ts';
-import { checkPages, DAMAGED, databaseStats, query, SQLITE } from './sqlite-files.ts';
+import { checkPages, DAMAGED, databaseStats, query, SQLITE, SQLITE_SUFFIXES } from './sqlite-files.ts';
 
 /** The directory of a snapshot that holds the copies, at the same paths as the other files. */
 export const COPIES_NAME = 'sqlite';
-const COPIES = join(dirname(FILES_DIRECTORY), COPIES_NAME);
+export const COPIES = join(dirname(FILES_DIRECTORY), COPIES_NAME);
 const WORK = `${COPIES}.partial`;
-const SUFFIXES = ['', '-wal', '-shm', '-journal'];
 /**
  * Outside a read transaction, the backup would start again after each write. `VACUUM INTO` is no alternative: it may
  * change row IDs, and needs the app's collations.
@@ -37,7 +36,7 @@ export async function surveySqlite(options: ProgramOptions): Promise<Survey & Fi
       await copy(path, stats, COPIES + name, options);
       await checkPages(COPIES + name, options);
       tables.push(...(await tablesOf(COPIES + name, options)));
-      excluded.push(...SUFFIXES.map((suffix) => path + suffix));
+      excluded.push(...SQLITE_SUFFIXES.map((suffix) => path + suffix));
     } catch (error) {
       if (!existsSync(path)) continue;
       const { message } = error as Error;

@@ -11,6 +11,8 @@ const part = v.object({
   staged: absolute,
   /** The relative paths that belong to another mount. */
   spared: v.array(v.string()),
+  /** Only these relative paths are replaced, or removed if they are not staged. The whole mount is still kept. */
+  only: v.optional(v.array(v.string())),
 });
 
 export const swapRequest = v.object({

@@ -21,11 +21,11 @@ export function phaseOf({ kept }: Swap): Phase {
 export async function neededBytes({ parts }: Swap, run: Run): Promise<number> {
   let kept = 0;
   let growth = 0;
-  for (const { live, staged, spared } of parts) {
+  for (const { live, staged, spared, only } of parts) {
     const old = await bytesOf(live, spared, run);
     kept += old;
     if (statSync(live, { throwIfNoEntry: false })?.dev === statSync(staged).dev)
-      growth += (await bytesOf(staged, spared, run)) - old;
+      growth += (await bytesOf(staged, spared, run)) - (only ? 0 : old);
   }
   return kept + Math.max(growth, 0);
 }
@@ -51,7 +51,11 @@ export async function revert(swap: Swap, run: Run): Promise<void> {
   // The partial copy may be what has filled the disk.
   if (phase === 'keeping') return void (await run('rm', '-rf', join(swap.kept, phase)));
   if (phase !== 'reverting') await enter('reverting', swap, run);
-  const parts = swap.parts.map((part) => ({ ...part, staged: join(swap.kept, 'reverting', part.name) }));
+  const parts = swap.parts.map((part) => ({
+    ...part,
+    only: undefined,
+    staged: join(swap.kept, 'reverting', part.name),
+  }));
   await overwrite(
     parts.filter(({ staged }) => kindOf(staged)),
     run,
@@ -73,9 +77,25 @@ async function keep(swap: Swap, run: Run): Promise<void> {
 
 /** All mounts are cleared first, so that data fits on a disk on which it has fitted before. */
 async function overwrite(parts: Swap['parts'], run: Run): Promise<void> {
-  for (const { live, spared } of parts) await clear(live, spared, run);
-  for (const { staged, live, spared } of parts) await copy(staged, live, spared, run);
+  const trees = parts.flatMap(replacedTrees);
+  for (const { live, spared, only } of trees)
+    await (only && kindOf(live) !== 'directory' ? run('rm', '-f', live) : clear(live, spared, run));
+  for (const { staged, live, spared, only } of trees)
+    if (!only || kindOf(staged)) await copy(staged, live, spared, run);
   await run('sync', '--file-system', ...parts.map(({ live }) => live));
+}
+
+function replacedTrees(part: Swap['parts'][number]): Swap['parts'] {
+  const below = (path: string) =>
+    part.spared.flatMap((each) => (each.startsWith(`${path}/`) ? each.slice(path.length + 1) : []));
+  return (
+    part.only?.map((path) => ({
+      ...part,
+      live: join(part.live, path),
+      staged: join(part.staged, path),
+      spared: below(path),
+    })) ?? [part]
+  );
 }
 
 async function enter(phase: Phase, swap: Swap, run: Run): Promise<void> {

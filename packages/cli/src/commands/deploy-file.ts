@@ -25,30 +25,36 @@ import {
 } from '@rollcall/app-file';
 import { checkServer, HeadStart } from '@rollcall/app-file/internal';
 import {
+  checkedPlan,
   clientAddressWarnings,
   containersOf,
+  createContext,
   type DataRequest,
   type Driver,
   type Engine,
   History,
+  type Risk,
   readPreviews,
   recordPreview,
+  requireCluster,
   requireKind,
   serviceContainers,
   withData,
 } from '@rollcall/deploy';
+import { mayMigrate, removeAbandonedRehearsals } from '@rollcall/deploy/internal';
 import { upgradeWarnings, warnIfUpgradeDue } from '@rollcall/drivers';
 import { appResultText } from '../output/result-text.ts';
 import { createPaint } from '../output/text.ts';
 import { type ChangeOptions, change, type Intent } from './change.ts';
 import type { CommandHost } from './command.ts';
 import { connectToDriver, resumeRestore } from './open-cluster.ts';
+import { type RehearsalOptions, reportPass, requireSameRelease, runRehearsal } from './rehearse.ts';
 import { expirePreviews } from './remove-previews.ts';
 
 /** A long build must not delay someone else's rollback. After a shorter one, the cluster need not be read again. */
 const LOCKED_BUILD_MS = 5_000;
 
-export interface FileDeployOptions extends ChangeOptions {
+export interface FileDeployOptions extends ChangeOptions, RehearsalOptions {
   readonly cluster: string | undefined;
   readonly 'install-docker'?: boolean;
   readonly rebuild?: boolean;
@@ -114,10 +120,14 @@ async function deployApp(
       readPreviews(engine),
     ]);
     requireKind(preview ? 'preview' : 'app', cluster, previews);
-    const isResumed = !options['dry-run'] && (await resumeRestore(driver, cluster, options, host));
+    if (!options['dry-run'] && cluster.containers.some(({ spec }) => spec?.backup))
+      await removeAbandonedRehearsals({ ...cluster, clock: host.clock });
+    const isResumed =
+      !options['dry-run'] && !options.rehearse && (await resumeRestore(driver, cluster, options, host));
     return { cluster: isResumed ? await driver.read() : cluster, history, previews };
   };
   const before = await lockAndRead();
+  if (options.rehearse) await requireCluster(before.cluster);
   await checkServer(placed.app, before.cluster, progress);
   const { recovery, 'start-empty': startEmpty = [] } = options;
   const decide = dataGuard({ app: placed.app, project, driver }, { recovery, startEmpty }, host);
@@ -151,11 +161,10 @@ async function deployApp(
     return unlocking;
   });
 
-  const state = unlocking ? await lockAndRead() : before;
-  const { cluster: found, history } = state;
+  let state = unlocking ? await lockAndRead() : before;
   const decision = unlocking ? await decide(state) : early;
   for (const warning of decision.warnings) progress.warn(`${warning}.`);
-  const bound = await withUsableBind(placed.app, found, options['dry-run'], host);
+  const bound = await withUsableBind(placed.app, state.cluster, options['dry-run'], host);
   const loaded = {
     app: bound,
     project,
@@ -166,8 +175,9 @@ async function deployApp(
     provenance,
     builds: prepared.builds,
   };
+  const findings: Risk[] = [];
   const intend = async (images: PreparedImages['byService']): Promise<Intent> => {
-    const desired = withData(await desiredApp(loaded, images, state, options, host), decision, history);
+    const desired = withData(await desiredApp(loaded, images, state, options, host), decision, state.history);
     return {
       desired: { ...desired, takesHosts: options['take-host'] },
       others: desired.others,
@@ -175,18 +185,37 @@ async function deployApp(
         ...(await deployRisks(loaded, plan, images, state, options)),
         ...data.risks,
         ...decision.risks,
+        ...findings,
       ],
     };
   };
-  const { transfers } = prepared;
+  let { transfers } = prepared;
   const deliver = async () => {
     // The record comes first, so that a preview expires even if its deploy fails.
     if (preview) await recordPreview(preview, previewExpiry(app), engine);
     await prepared.deliver();
     return transfers.length > 0 ? await intend(await withConfigs(prepared, engine)) : undefined;
   };
+  let intent = await intend(prepared.byService);
+  const isAutomatic =
+    bound.cluster.rehearse &&
+    state.history.current &&
+    !recovery &&
+    !options['skip-rehearsal'] &&
+    !options['dry-run'];
+  const context = createContext(driver, state.cluster, host, options);
+  if (options.rehearse || (isAutomatic && mayMigrate(await checkedPlan(intent.desired, context)))) {
+    const { desired } = (await deliver()) ?? intent;
+    findings.push(
+      ...(await runRehearsal({ app, plan: await checkedPlan(desired, context) }, context, options, host)),
+    );
+    if (options.rehearse) return reportPass(findings, options, host);
+    state = requireSameRelease(state, await lockAndRead());
+    [intent, transfers] = [await intend(await withConfigs(prepared, engine)), []];
+  }
+  const { cluster: found, history } = state;
   const request = {
-    ...(await intend(prepared.byService)),
+    ...intent,
     driver,
     cluster: found,
     source: project.files.map(({ path }) => relative(directory, path)).join(', '),

@@ -63,6 +63,11 @@ const options = {
   'skip-backup': flag({
     description: 'Neither take a backup during this deploy, nor wait for a running one',
   }),
+  rehearse: flag({
+    description: "Try the deploy on a private copy of the app's newest backups, instead of deploying",
+  }),
+  json: flag({ description: 'With --rehearse, print the report as JSON' }),
+  'skip-rehearsal': flag({ description: 'Deploy without the rehearsal that x-rollcall.rehearse requires' }),
   'take-host': list(
     single({
       description: 'Move a host name to this app from another one on the server',
@@ -104,6 +109,7 @@ export const deploy = defineCommand({
   examples: [
     ['Deploy compose.yaml', 'rollcall deploy'],
     ['Show what would change on staging', 'rollcall deploy -f compose.yaml -f staging.yaml --dry-run'],
+    ["Test the migrations on a copy of production's data", 'rollcall deploy --rehearse'],
     ['Deploy a pull request at its own host name', 'rollcall deploy --preview pr-42'],
     ['Deploy an image', 'rollcall deploy my-app:2'],
     ['Replace three nodes at a time', 'rollcall deploy my-app:2 --at-a-time 3'],
@@ -216,7 +222,15 @@ function rejectConflictingOptions(values: ValuesOf<typeof options>): void {
       'USAGE',
       '--take-host cannot be used with an IMAGE or --compose, which keep the routes',
     );
-  const forFile = (['start-empty', 'install-docker'] as const).find((name) => values[name]);
+  const conflict = (['dry-run', 'preview', 'skip-rehearsal', 'install-docker'] as const).find(
+    (name) => values[name],
+  );
+  if (values.rehearse && conflict)
+    throw new CliError('USAGE', `--rehearse cannot be combined with --${conflict}`);
+  if (values.json && !values.rehearse) throw new CliError('USAGE', '--json needs --rehearse');
+  const forFile = (['start-empty', 'install-docker', 'rehearse', 'skip-rehearsal'] as const).find(
+    (name) => values[name],
+  );
   if (forFile && (compose || values.image !== undefined))
     throw new CliError('USAGE', `--${forFile} cannot be used with an IMAGE or --compose`);
   if (compose && values.preview !== undefined)

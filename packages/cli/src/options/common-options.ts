@@ -3,12 +3,14 @@ import {
   CliError,
   DEFAULT_CLUSTER,
   isClusterName,
+  msg,
   ORDERS,
   PREVIEW_NAME_SYNTAX,
   READY_TIMEOUT_SECONDS,
   RESERVED_VARIABLES,
   routesVariable,
   serviceVariable,
+  suggest,
   WATCH_SECONDS,
 } from '@rollcall/deploy';
 import { derivePreviewName } from '@rollcall/deploy/internal';
@@ -215,3 +217,13 @@ export function filePath(help: OptionHelp) {
 export const installDocker = flag({
   description: 'Install Docker on a Debian or Ubuntu server that lacks it',
 });
+
+export function snapshotId(help: OptionHelp) {
+  return single({
+    ...help,
+    placeholder: 'ID',
+    allowed: 'the ID of a snapshot',
+    hint: () => msg`${suggest('backups')} lists the IDs. Omit the option for ${String(help.defaultText)}.`,
+    read: (text) => (/^[0-9a-f]{4,64}$/i.test(text) ? text.toLowerCase() : undefined),
+  });
+}

@@ -43,7 +43,7 @@ export function restoreTestsText(tests: readonly RestoreTest[], now: number): Te
   return joinText(['', table(['SERVICE', 'LAST RESTORE TEST'], rows), ...failures], '\n');
 }
 
-function sizeText(bytes: number): string {
+export function sizeText(bytes: number): string {
   const rounded = Number(bytes.toPrecision(3));
   const power = UNITS.findLastIndex((_, index) => index === 0 || rounded >= 1000 ** index);
   return `${rounded / 1000 ** power} ${UNITS[power]}`;

@@ -3,10 +3,9 @@
 import { runSteps } from '../execute/run-steps.ts';
 import { Journal, type StepContext } from '../execute/step-context.ts';
 import { Watch } from '../execute/watch.ts';
-import type { Spec } from '../model/container.ts';
 import { Interruption, isRecoverable } from '../model/errors.ts';
 import type { Failure } from '../plan/desired.ts';
-import type { DriverContext } from '../plan/driver.ts';
+import { type DriverContext, imageResolver } from '../plan/driver.ts';
 import type { CheckedPlan } from '../plan/planning.ts';
 import { all } from '../support/async.ts';
 import { checkedPlan } from './checked-plan.ts';
@@ -59,20 +58,13 @@ async function beginExecution(
   journal: Journal,
   context: DriverContext,
 ): Promise<StepContext> {
-  const images = new Map<Spec, Promise<string>>();
-  const imageOf: StepContext['imageOf'] = async ({ role, spec, imageId }) => {
-    if (imageId) return imageId;
-    const image = images.get(spec) ?? context.driver.imageFor({ role, spec });
-    images.set(spec, image);
-    return await image;
-  };
   const isRollback = desired.whole === 'rollback';
   return {
     ...context,
     secrets,
     isRollback,
     journal,
-    imageOf,
+    imageOf: imageResolver(context.driver),
     beforeRemoval,
     watch: await Watch.start([], context),
   };

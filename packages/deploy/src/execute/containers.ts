@@ -48,7 +48,9 @@ export async function create(container: DesiredContainer, context: DeployContext
   });
   try {
     const networks = [...(container.spec.networks ?? [])];
-    for (const network of inheritedNetworks(container, name, containers)) {
+    for (const network of container.oneOff?.isIsolated
+      ? []
+      : inheritedNetworks(container, name, containers)) {
       // It may have been removed since the user connected it.
       if (await engine.network(network)) networks.push(network);
     }

@@ -118,6 +118,10 @@ export type Finishing = 'watched' | 'unwatched';
 
 export interface OneOff {
   readonly command: readonly string[];
+  /** It has the service's names in its networks, and no entrypoint precedes its command. */
+  readonly standsIn?: boolean;
+  /** It stays out of the networks to which the user has connected the service's containers. */
+  readonly isIsolated?: boolean;
   /** Undefined for a job, which has no stdin and outlives the process that starts it. */
   readonly attachment?: {
     readonly hasTerminal: boolean;

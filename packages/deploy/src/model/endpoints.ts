@@ -31,7 +31,7 @@ export function containerEndpoints(
 ): Endpoint[] {
   if (spec.app) return [];
   const links = spec.extras?.links && { links: spec.extras.links };
-  const isNamed = !oneOff && (role === 'plain' || isNamedWorker(spec));
+  const isNamed = oneOff ? oneOff.standsIn : role === 'plain' || isNamedWorker(spec);
   const endpoints = serviceEndpoints(spec, cluster).map((endpoint): Endpoint => {
     const { aliases, ipv4, ipv6, linkLocal, mac, ...anonymous } = endpoint;
     return { ...(isNamed ? endpoint : anonymous), ...links };

@@ -1,5 +1,6 @@
 import type { LogOptions } from '../engine/engine.ts';
 import type { AttachedProcess, ExecOptions } from '../engine/processes.ts';
+import type { StepContext } from '../execute/step-context.ts';
 import type { DesiredContainer, FoundContainer, Spec } from '../model/container.ts';
 import type { TemplateContainer } from '../model/nodes.ts';
 import type { Cluster } from '../state/cluster.ts';
@@ -49,4 +50,14 @@ export interface MultiHostRules {
   }): Record<string, string>;
   nameProblem(service: string, others: readonly string[]): string | undefined;
   secretProblem(spec: Spec, bytes: number): string | undefined;
+}
+
+export function imageResolver(driver: Driver): StepContext['imageOf'] {
+  const images = new Map<Spec, Promise<string>>();
+  return async ({ role, spec, imageId }) => {
+    if (imageId) return imageId;
+    const image = images.get(spec) ?? driver.imageFor({ role, spec });
+    images.set(spec, image);
+    return await image;
+  };
 }

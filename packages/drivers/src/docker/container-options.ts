@@ -16,7 +16,7 @@ export function containerOptions(cluster: string, container: DesiredContainer, d
   const options = createOptions(cluster, container, defaults, true);
   if (!oneOff) return options;
   const { command, attachment } = oneOff;
-  const words = [...appEntrypoint(spec, defaults.image), ...command];
+  const words = [...(oneOff.standsIn ? [] : appEntrypoint(spec, defaults.image)), ...command];
   return {
     ...options,
     // This bypasses Rollcall's init, and an explicit entrypoint also discards the image's CMD.

@@ -9,7 +9,8 @@ import {
   type Result,
   type Subcommand,
 } from '@rollcall/backup';
-import { LOCK_NOTICE } from '@rollcall/backup/internal';
+import { LOCK_NOTICE, READY_NOTICE } from '@rollcall/backup/internal';
+import type { AttachedProcess } from '../../engine/processes.ts';
 import { createOneOff } from '../../execute/containers.ts';
 import type { StepContext } from '../../execute/step-context.ts';
 import type { DesiredContainer, Spec } from '../../model/container.ts';
@@ -23,6 +24,12 @@ import { commandLine, msg, suggest, type Text } from '../../support/message.ts';
 import { repositorySpec } from './spec.ts';
 
 type Template = Pick<DesiredContainer, 'spec' | 'imageId'>;
+
+/** Feeds the program, or takes some of its output. @returns the rest, which includes its outcome */
+export type Streaming = (program: AttachedProcess, id: string) => AttachedProcess['output'];
+
+/** How an earlier version of the program rejects a subcommand that it lacks. */
+const OUTDATED = /are invalid: (app$|expected verify)|ERR_PARSE_ARGS|ENOENT.*secrets\/rollcall-backup/;
 
 const DETAIL_LINES_MAX = 15;
 const NO_CLIENT = /spawn (psql|pg_|mysql|mariadb)\S* ENOENT/;
@@ -46,10 +53,15 @@ export class BackupFailure extends CliError {
       .split('\n')
       .map((line) => line.replace(/\p{Cc}/gu, ' ').trim())
       .filter(Boolean);
-    const what =
-      subcommand === 'backup'
-        ? `the backup of ${service} failed`
-        : `cannot use the backups${service ? ` of ${service}` : ''}`;
+    const actions: Partial<Record<Subcommand, string>> = {
+      backup: `the backup of ${service} failed`,
+      receive: `cannot restore ${service}`,
+      load: `cannot restore ${service}`,
+      export: `cannot export ${service}`,
+      guard: 'cannot rehearse',
+      observe: `cannot examine the copy of ${service}`,
+    };
+    const what = actions[subcommand] ?? `cannot use the backups${service ? ` of ${service}` : ''}`;
     super('BACKUP_FAILED', `${what}: ${cause}`, {
       advice: [
         ...details.slice(-DETAIL_LINES_MAX).map((line) => `  ${line}`),
@@ -61,6 +73,8 @@ export class BackupFailure extends CliError {
 }
 
 function adviceFor(reason: BackupErrorCode, output: string, job: string, service = 'SERVICE'): Text[] {
+  if (OUTDATED.test(output))
+    return [msg`The server has an earlier version of Rollcall. Run ${suggest('upgrade')}.`];
   const force = suggest(`backup ${service} --force`);
   const choice = msg`To get the saved data back, run ${suggest(`restore ${service}`)}. If this server has the right data, run ${force}.`;
   const again = `backup ${service}`;
@@ -109,6 +123,7 @@ async function startBackupProgram(
   { spec, imageId }: Template,
   args: readonly string[],
   context: DeployContext,
+  streaming: Streaming = ({ output }) => output,
 ): Promise<{ exitCode: number; output: string }> {
   const { engine, signal } = context;
   const id = await createOneOff(
@@ -128,7 +143,7 @@ async function startBackupProgram(
     signal.addEventListener('abort', stop);
     if (signal.aborted) stop();
     const chunks = { stdout: [] as Buffer[], stderr: [] as Buffer[] };
-    for await (const { stream, bytes } of program.output) {
+    for await (const { stream, bytes } of streaming(program, id)) {
       chunks[stream].push(bytes);
       const holder = String(bytes).split(LOCK_NOTICE)[1]?.split('\n')[0];
       if (holder) await releaseLock(holder, context);
@@ -163,8 +178,14 @@ export async function runBackupProgram<S extends Subcommand>(
   subcommand: S,
   args: readonly string[],
   context: DeployContext,
+  streaming?: Streaming,
 ): Promise<Result<S>> {
-  const { exitCode, output } = await startBackupProgram(template, [subcommand, ...args, '--json'], context);
+  const { exitCode, output } = await startBackupProgram(
+    template,
+    [subcommand, ...args, '--json'],
+    context,
+    streaming,
+  );
   const outcome = parseOutcome(subcommand, output);
   if (outcome && 'result' in outcome) return outcome.result;
   const { code = 'FAILED', message = `${output}\nIt exited with code ${exitCode}.` } = outcome?.error ?? {};
@@ -175,6 +196,38 @@ export async function runBackupProgram<S extends Subcommand>(
     withServerPaths(message, template.spec),
     template.spec.service,
   );
+}
+
+export interface BegunProgram<S extends Subcommand> {
+  /** That of its container. */
+  readonly id: string;
+  /** The program runs until this is closed. */
+  readonly stdin: AttachedProcess['stdin'];
+  readonly result: Promise<Result<S>>;
+}
+
+/** Resolves once the program has reported that it is ready. @throws BackupFailure */
+export function beginBackupProgram<S extends 'guard' | 'observe'>(
+  template: Template,
+  subcommand: S,
+  args: readonly string[],
+  context: DeployContext,
+): Promise<BegunProgram<S>> {
+  return new Promise((resolve, reject) => {
+    const result: Promise<Result<S>> = runBackupProgram(
+      template,
+      subcommand,
+      args,
+      context,
+      async function* ({ stdin, output }, id) {
+        for await (const frame of output) {
+          if (frame.bytes.includes(READY_NOTICE)) resolve({ id, stdin, result });
+          else yield frame;
+        }
+      },
+    );
+    result.catch(reject);
+  });
 }
 
 /** restic only knows where a directory is mounted. */

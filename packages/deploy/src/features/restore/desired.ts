@@ -56,11 +56,13 @@ export async function desiredRestore(
     );
   const parts = planParts(owners, [...separate, ...repositoryDirectories(backups)]);
   const writers = mode === 'check' ? [] : await readWriters(services, parts, history, context);
-  const snapshots = targets.map(({ snapshot, latest = snapshot }) => ({
-    service: snapshot.service,
-    id: snapshot.id,
-    latest: latest.id,
-  }));
+  const snapshots = targets
+    .filter(({ file }) => !file)
+    .map(({ snapshot, latest = snapshot }) => ({
+      service: snapshot.service,
+      id: snapshot.id,
+      latest: latest.id,
+    }));
   const record = { services, kept: keptName(context.name, new Date()), parts, writers, migrates, snapshots };
   return { ...resumedRestore(record, context), mode, targets, ...(undoes && { undoes: undoes.kept }) };
 }

@@ -40,8 +40,8 @@ export interface DesiredRestore {
   readonly summaries?: Map<string, string>;
 }
 
-export function snapshotChange(action: string, { snapshot }: RestoreTarget): Change {
-  return otherChange(action, snapshot.service, snapshotText(snapshot));
+export function snapshotChange(action: string, { snapshot, file }: RestoreTarget): Change {
+  return otherChange(action, snapshot.service, file ? `the file ${file.path}` : snapshotText(snapshot));
 }
 
 export function restoreRisks({ record, targets }: DesiredRestore): Risk[] {
@@ -49,6 +49,11 @@ export function restoreRisks({ record, targets }: DesiredRestore): Risk[] {
     `The data of ${record.services.join(', ')} is replaced, and the services that use it are unavailable in the meantime`,
     ...targets.flatMap(({ snapshot }) =>
       snapshot.isEmpty ? `The snapshot of ${snapshot.service} is empty` : [],
+    ),
+    ...targets.flatMap(({ snapshot: { service, kind }, file }) =>
+      file?.isDown && isDump(kind)
+        ? `${service} is not running, so it also loses its other databases and accounts`
+        : [],
     ),
   ]).map((risk) => ({ ...risk, needsConsent: true }));
 }

@@ -105,13 +105,18 @@ export async function markRestore(restore: RestoreRecord, place: Place): Promise
   await removeScratch(place);
 }
 
-export async function removeScratch({ name, engine, clock }: Place): Promise<void> {
-  // The engine may already be removing a container, whose volumes are in use until that is done.
+/** The engine may already be removing a container, whose volumes are in use until that is done. */
+export async function removeLabeled(label: string, value: string, { engine, clock }: Place): Promise<void> {
   await poll({ clock }, { everyMs: 100, timeoutMs: 60_000 }, async () => {
-    const containers = (await engine.containers()).filter(({ labels }) => labels[SCRATCH_LABEL] === name);
+    const containers = (await engine.containers()).filter(({ labels }) => labels[label] === value);
     await all(containers, ({ id }) => engine.remove(id));
     return containers.length === 0;
   });
+}
+
+export async function removeScratch(place: Place): Promise<void> {
+  const { name, engine } = place;
+  await removeLabeled(SCRATCH_LABEL, name, place);
   await all(await engine.volumes.list(`${SCRATCH_LABEL}=${name}`), (each) => engine.removeVolume(each.name));
 }
 

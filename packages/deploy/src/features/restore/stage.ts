@@ -1,20 +1,31 @@
 /** Builds a snapshot's data in scratch volumes, while the app keeps running. */
 
 import { randomBytes } from 'node:crypto';
+import { basename } from 'node:path';
 import type { Snapshot } from '@rollcall/backup';
 import type { StepContext } from '../../execute/step-context.ts';
 import { isDump } from '../../model/built-in.ts';
 import type { Environment, Spec } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
-import { volumeSource } from '../../model/mounts.ts';
+import { isBelow, volumeSource } from '../../model/mounts.ts';
+import type { DeployContext } from '../../state/context.ts';
 import type { Workload } from '../../state/workload.ts';
 import { runBackupProgram } from '../backups/program.ts';
 import { backedUpVolumes, repositorySpec } from '../backups/spec.ts';
+import { sending } from '../backups/transfer.ts';
 import { type Part, SCRATCH_LABEL } from './record.ts';
 import { type ScratchMounts, withScratchDatabase } from './scratch-database.ts';
 import { runSwap, type StagedPart } from './swap.ts';
 
-const DOWNLOAD = '/rollcall/download';
+export const DOWNLOAD = '/rollcall/download';
+
+export interface LocalFile {
+  readonly path: string;
+  /** The database or the path that it replaces. */
+  readonly into: string | undefined;
+  /** Adds a layer of gzip, even if it has one. */
+  read(): AsyncIterable<Buffer>;
+}
 
 export interface RestoreTarget {
   /** The owner of the data; undefined for the certificates. */
@@ -23,13 +34,15 @@ export interface RestoreTarget {
   readonly snapshot: Snapshot;
   /** The service's newest snapshot when this one was chosen. */
   readonly latest?: Snapshot;
+  /** The source instead of the snapshot, which then only has the service and its kind. `isDown` concerns the service. */
+  readonly file?: LocalFile & { readonly isDown: boolean };
   /** A dump is loaded as far as possible. */
   readonly isPartial?: boolean;
 }
 
 /** @param parts those of the target's service */
 export async function stage(
-  { workload, backup, snapshot, isPartial }: RestoreTarget,
+  { workload, backup, snapshot, file, isPartial }: RestoreTarget,
   parts: readonly Part[],
   context: StepContext,
 ): Promise<{ readonly parts: StagedPart[]; readonly summary: string }> {
@@ -42,29 +55,16 @@ export async function stage(
     return volume;
   };
   const download = await scratch('download');
-  const run = async <S extends 'fetch' | 'load'>(
-    template: Workload,
-    subcommand: S,
-    args: string[],
-    spec: Spec,
-    within = context,
-  ) => {
-    const volumes = { ...spec.volumes, [DOWNLOAD]: `${download}:${DOWNLOAD}` };
-    const container = { spec: { ...spec, labels, volumes }, imageId: await context.imageOf(template) };
-    return await runBackupProgram(container, subcommand, [...args, DOWNLOAD], within);
-  };
-  progress.waiting(`the download of ${service}`);
-  const fetcher = {
-    ...repositorySpec(backup.spec),
-    ...(backup.spec.backup && { backup: backup.spec.backup }),
-  };
-  const fetched = await run(
-    { ...backup, role: 'plain', spec: fetcher, imageId: undefined },
-    'fetch',
-    [id],
-    fetcher,
-  );
+  const withDownload = (spec: Spec) => ({
+    ...spec,
+    labels,
+    volumes: { ...spec.volumes, [DOWNLOAD]: `${download}:${DOWNLOAD}` },
+  });
+  const fetched = file
+    ? await receiveFile({ ...backup, spec: withDownload(backup.spec) }, file, context)
+    : await fetchSnapshot({ backup, snapshot }, withDownload, context);
   const downloaded = parts.map((part) => ({ ...part, staged: { volume: download, path: part.path } }));
+  if (fetched.paths?.length) return { ...fetched, parts: narrowed(downloaded, fetched.paths) };
   if (!workload || !isDump(snapshot.kind)) return { ...fetched, parts: downloaded };
 
   const staged = [];
@@ -77,16 +77,16 @@ export async function stage(
     imageId: await context.imageOf(workload),
     spec: { ...workload.spec, env: { ...workload.spec.env, ...login } },
   };
-  const loaded = await withScratchDatabase(database, mounts, context, (server, signal) => {
-    const { hosts: _hosts, networks: _networks, env, extras, ...spec } = backup.spec;
+  const loaded = await withScratchDatabase(database, mounts, context, async (server, signal) => {
     progress.waiting(`the dump of ${service} to load`);
     const loader = {
-      ...spec,
-      env: { ...env, ...login },
-      volumes: mounts.volumes,
-      extras: { ...extras, subpaths: mounts.subpaths, hostConfig: { NetworkMode: `container:${server}` } },
+      spec: withDownload(clientSpec(backup.spec, server, login, mounts)),
+      imageId: await context.imageOf(backup),
     };
-    return run(backup, 'load', isPartial ? ['--partial'] : [], loader, { ...context, signal });
+    return await runBackupProgram(loader, 'load', [...(isPartial ? ['--partial'] : []), DOWNLOAD], {
+      ...context,
+      signal,
+    });
   });
   const { omitted = [] } = loaded;
   for (const text of omitted) progress.warn(`not restored in ${service}: ${text}`);
@@ -111,8 +111,76 @@ export async function stage(
   };
 }
 
+interface Fetched {
+  readonly summary: string;
+  /** Those that a file replaces. */
+  readonly paths?: readonly string[];
+}
+
+/** @param withDownload mounts a volume at `DOWNLOAD` */
+export async function fetchSnapshot(
+  { backup, snapshot }: Pick<RestoreTarget, 'backup' | 'snapshot'>,
+  withDownload: (spec: Spec) => Spec,
+  context: DeployContext & Pick<StepContext, 'imageOf'>,
+): Promise<Fetched> {
+  context.progress.waiting(`the download of ${snapshot.service}`);
+  const spec = withDownload({
+    ...repositorySpec(backup.spec),
+    ...(backup.spec.backup && { backup: backup.spec.backup }),
+  });
+  const imageId = await context.imageOf({ role: 'plain', spec, imageId: undefined });
+  return await runBackupProgram({ spec, imageId }, 'fetch', [snapshot.id, DOWNLOAD], context);
+}
+
+async function receiveFile(
+  backup: Workload,
+  file: NonNullable<RestoreTarget['file']>,
+  context: StepContext,
+): Promise<Fetched> {
+  const { path, into, isDown } = file;
+  const args = [
+    `./${basename(path)}`,
+    DOWNLOAD,
+    ...(into ? [`--into=${into}`] : []),
+    ...(isDown ? ['--down'] : []),
+  ];
+  const template = { ...backup, imageId: await context.imageOf(backup) };
+  const received = await runBackupProgram(template, 'receive', args, context, sending(file.read()));
+  for (const warning of received.warnings)
+    context.progress.warn(`${backup.spec.backup?.service}: ${warning}.`);
+  return received;
+}
+
+/** Restricts the parts to these paths. Each path belongs to the innermost mount that has it. */
+function narrowed(parts: readonly StagedPart[], paths: readonly string[]): StagedPart[] {
+  const innermostFirst = parts.toSorted((a, b) => b.path.length - a.path.length);
+  return parts.flatMap((part) => {
+    if (paths.some((path) => isBelow(`${part.path}/`, path))) return part;
+    const own = paths.filter(
+      (path) => innermostFirst.find((each) => isBelow(`${path}/`, each.path)) === part,
+    );
+    return own.length > 0 ? { ...part, only: own.map((path) => path.slice(part.path.length + 1)) } : [];
+  });
+}
+
+/** A backup node's spec for a scratch database, whose network and mounts it shares. */
+export function clientSpec(
+  backup: Spec,
+  server: string,
+  login: Environment,
+  { volumes, subpaths }: ScratchMounts,
+): Spec {
+  const { hosts: _hosts, networks: _networks, env, extras, ...spec } = backup;
+  return {
+    ...spec,
+    env: { ...env, ...login },
+    volumes,
+    extras: { ...extras, subpaths, hostConfig: { NetworkMode: `container:${server}` } },
+  };
+}
+
 /** Only root can load all views and triggers. If its password is random anyway, the restore chooses it. */
-function rootLogin({ env }: Spec): Environment {
+export function rootLogin({ env }: Spec): Environment {
   const prefixes = ['MYSQL', 'MARIADB'].filter((prefix) => env[`${prefix}_RANDOM_ROOT_PASSWORD`]);
   const password = randomBytes(24).toString('hex');
   return Object.fromEntries(

@@ -15,6 +15,8 @@ const KEPT_LABEL = 'rollcall.replaced';
 const SERVICES_LABEL = 'rollcall.replaced.services';
 
 export interface StagedPart extends Part {
+  /** Only these relative paths are replaced. */
+  readonly only?: string[];
   /** Where its new data is. */
   readonly staged?: { readonly volume: string; readonly path: string };
 }
@@ -78,6 +80,7 @@ export async function runSwap(
       live: posix.join(mount(part.source, `/live/${index}${part.path}`, writes), part.subpath, '.'),
       staged: posix.join(mount(staged?.volume, `/staged/${index}`, action === 'prepare'), staged?.path ?? ''),
       spared: part.spared,
+      only: part.only,
     })),
   };
   const spec = {

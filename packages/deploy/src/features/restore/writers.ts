@@ -58,7 +58,7 @@ export function findWriters(
   );
 }
 
-function namesHost({ env }: Spec, host: string): boolean {
+export function namesHost({ env }: Spec, host: string): boolean {
   return Object.entries(env).some(([name, value]) => {
     const address = /HOST|SERVER|ADDR/i.test(name) ? `//${value}` : value;
     return [...address.matchAll(/(?:@|\/\/|host=|server=)([\w.-]+)(?![^/\s;]*@)/gi)].some(

@@ -31,11 +31,13 @@ export interface ProbeTarget {
   readonly port: number;
   /** The variables of its container. */
   readonly env: Environment;
+  readonly timeoutMs?: number;
 }
 
 export interface ProbeResult {
   /** A 5xx status, or no complete response. */
   readonly isError: boolean;
+  readonly status?: number;
   /** Such as `GET http://shop.example.com/login: 500`. */
   readonly text: string;
 }
@@ -57,7 +59,7 @@ export async function probeTarget(engine: Engine, node: FoundContainer): Promise
  */
 export async function probe(
   engine: Engine,
-  balancer: FoundContainer,
+  balancer: Pick<FoundContainer, 'id'>,
   target: ProbeTarget,
   url: URL,
   redirects = 0,
@@ -69,13 +71,13 @@ export async function probe(
   if (next?.hostname === url.hostname && redirects < REDIRECTS_MAX) {
     return await probe(engine, balancer, target, next, redirects + 1);
   }
-  return { isError: status >= 500, text: `GET ${url}: ${status}` };
+  return { isError: status >= 500, status, text: `GET ${url}: ${status}` };
 }
 
 /** Sends one request. `next` is the target of a redirect. @returns undefined as `probe` does */
 export async function sendRequest(
   engine: Engine,
-  balancer: FoundContainer,
+  balancer: Pick<FoundContainer, 'id'>,
   target: ProbeTarget,
   url: URL,
 ): Promise<{ error: string } | { status: number; next: URL | undefined } | undefined> {
@@ -85,7 +87,7 @@ export async function sendRequest(
     args: nodeArguments(requestProgram, input),
     loop: ['/opt/rollcall/bin/node', ...nodeArguments(requestProgram)],
     input,
-    waitsMs: TIMEOUT_MS + BODY_MS,
+    waitsMs: (target.timeoutMs ?? TIMEOUT_MS) + BODY_MS,
     idleMs: IDLE_MS,
   });
   const parsed = v.safeParse(reply, text);
@@ -96,7 +98,7 @@ export async function sendRequest(
   return { status, next: isRedirect ? new URL(location, url) : undefined };
 }
 
-function requestFor(url: URL, { address, port, env }: ProbeTarget): SentRequest {
+function requestFor(url: URL, { address, port, env, timeoutMs = TIMEOUT_MS }: ProbeTarget): SentRequest {
   const { host, path } = probeRequest(url, env);
   const isHttps = url.protocol === 'https:';
   const headers = {
@@ -109,5 +111,5 @@ function requestFor(url: URL, { address, port, env }: ProbeTarget): SentRequest 
     'x-forwarded-proto': isHttps ? 'https' : 'http',
   };
   const protocol = env['ROLLCALL_APP_PROTOCOL']?.trim().toLowerCase();
-  return { protocol, address, port, path, headers, timeoutMs: TIMEOUT_MS, bodyMs: BODY_MS };
+  return { protocol, address, port, path, headers, timeoutMs, bodyMs: BODY_MS };
 }
