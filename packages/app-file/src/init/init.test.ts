@@ -243,7 +243,7 @@ it.each([
 ])('decides whether nodes overlap on a volume with %s', async (_, path, others, overlaps) => {
   const web = `web: { image: shop, ports: ["80:80"], volumes: ["v:${path}"] }`;
   const { downtimes } = await init(services(web, ...others.split('; ')));
-  expect(downtimes[0].effect === 'none').toBe(overlaps);
+  expect(downtimes[0]?.effect === 'none').toBe(overlaps);
 });
 
 it("names a second service that expects the host's proxy", async () => {

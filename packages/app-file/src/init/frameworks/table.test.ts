@@ -172,7 +172,7 @@ it('recognizes an app whose script has a comment', async () => {
     Dockerfile: 'FROM node\nWORKDIR /app\nEXPOSE 3000',
     'package.json': JSON.stringify(manifest),
   };
-  expect((await init('', SERVER, files)).keys.web.check).toBe('/_app/version.json');
+  expect((await init('', SERVER, files)).keys).toMatchObject({ web: { check: '/_app/version.json' } });
 });
 
 it('finds the uploads despite an unrelated constant, and names collectstatic until it is done', async () => {
@@ -183,6 +183,6 @@ it('finds the uploads despite an unrelated constant, and names collectstatic unt
       'BASE_DIR = Path(__file__).parent.parent\nPROJECT_DIR = BASE_DIR.parent\nMEDIA_ROOT = BASE_DIR / "media"\nMIDDLEWARE = ["whitenoise"]',
   };
   const { data, tasks } = await init('', SERVER, files);
-  expect(data.services.web.volumes).toEqual(['media:/app/src/media']);
+  expect(data).toMatchObject({ services: { web: { volumes: ['media:/app/src/media'] } } });
   expect(tasks).toContain('collectstatic');
 });
