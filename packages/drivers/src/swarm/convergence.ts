@@ -14,6 +14,8 @@ export interface TaskConvergence {
   readonly failed: readonly Task[];
   /** The service has another template, such as after a rollback by Swarm, or it is gone. */
   readonly isSuperseded: boolean;
+  /** Swarm has yet to choose which of the fresh tasks a smaller service loses. */
+  readonly hasSurplus: boolean;
   readonly isDone: boolean;
 }
 
@@ -39,6 +41,7 @@ export function convergenceOf(spec: ServiceSpec, state: SwarmState): TaskConverg
     stale,
     failed: state.tasks.filter((task) => hasRevision(task) && hasFailed(task)),
     isSuperseded: !service || revisionOf(service.Spec.TaskTemplate) !== revision,
+    hasSurplus: fresh.length > count,
     isDone: stale.length === 0 && running.length === fresh.length && running.length === count,
   };
 }

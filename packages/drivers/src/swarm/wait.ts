@@ -55,7 +55,8 @@ export async function untilConverged(
       throw new CliError('NODE_DOWN', `another program has changed the service ${superseded.spec.Name}`);
     const fresh = all.flatMap((each) => each.fresh);
     context.turn?.report(fresh.some(({ Status }) => Status.State === 'starting'));
-    await check?.(fresh.filter((task) => stateOf(task) === 'running'));
+    const staying = all.flatMap((each) => (each.hasSurplus ? [] : each.fresh));
+    await check?.(staying.filter((task) => stateOf(task) === 'running'));
     const pending = all.filter(({ isDone }) => !isDone);
     if (pending.length === 0) return true;
 
