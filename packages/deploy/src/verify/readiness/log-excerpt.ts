@@ -5,6 +5,7 @@ import type { FoundContainer } from '../../model/container.ts';
 /** The engine counts the lines of both streams together, and Rollcall's own may outnumber the app's. */
 const LINES_READ = 1_000;
 const APP_LINES = 12;
+const FRAMES_MAX = 3;
 const OWN_LINES = 4;
 const LINE_LENGTH_MAX = 500;
 
@@ -33,9 +34,18 @@ export async function logExcerpt(container: FoundContainer, engine: Engine): Pro
   const warnings = [...new Set(extractWarnings(hasApp ? stderr : [...stdout, ...stderr]))];
   return [
     ...(hasApp && stdout.length === 0 ? ['The app has not written any output.'] : []),
-    ...section("The app's last lines:", hasApp ? stdout.slice(-APP_LINES) : []),
+    ...section("The app's last lines:", hasApp ? withShortTraces(stdout).slice(-APP_LINES) : []),
     ...section("Rollcall's last warnings:", warnings.slice(-OWN_LINES)),
   ];
+}
+
+/** Node.js, Java and Ruby print an error before its stack, which would push it out of the excerpt. */
+export function withShortTraces(lines: readonly string[]): string[] {
+  let depth = 0;
+  return lines.flatMap((line) => {
+    depth = /^\s+(at|from) \S/.test(line) ? depth + 1 : 0;
+    return depth <= FRAMES_MAX ? line : depth === FRAMES_MAX + 1 ? '    …' : [];
+  });
 }
 
 /** Leaves out routine lines: Serf's, and records below the level `warn`. */
