@@ -2,6 +2,7 @@ import { posix } from 'node:path';
 import { type AppCode, type Deployment, type Needs, RANDOM_SECRET } from './app-code.ts';
 
 const HEALTH_PATHS = ['up', 'health', 'healthz', 'api/health', 'api/healthz'];
+const SQLITE_DRIVER = /^((better-)?sqlite3|@libsql\/client)$/;
 const MIGRATIONS = { prisma: 'npx prisma migrate deploy', 'drizzle-kit': 'npx drizzle-kit migrate' };
 
 const scripts = (...stems: string[]) =>
@@ -32,6 +33,13 @@ export function svelteKit(deployment: Deployment): Needs {
     environment: { ...environment, PROTOCOL_HEADER: 'x-forwarded-proto' },
     edits: [
       ...edits,
+      ...code
+        .packages(['devDependencies'])
+        .filter((name) => SQLITE_DRIVER.test(name))
+        .map(
+          (name) =>
+            `Move ${name} from devDependencies to dependencies, because its native code cannot be bundled.`,
+        ),
       config.includes('adapter-auto') &&
         'Replace adapter-auto with @sveltejs/adapter-node, which builds a server.',
     ],
@@ -45,7 +53,7 @@ function nodeApp({ code, dockerfile, env, root, command, hasDatabase }: Deployme
   const hasSqlite =
     !hasDatabase &&
     !/(DATABASE|TURSO)_AUTH_TOKEN/.test(code.read('.env', '.env.example')) &&
-    (uses(/^((better-)?sqlite3|@libsql\/client)$/) || code.read('prisma/schema.prisma').includes('"sqlite"'));
+    (uses(SQLITE_DRIVER) || code.read('prisma/schema.prisma').includes('"sqlite"'));
   const url =
     env['DATABASE_URL'] ?? /^DATABASE_URL=['"]?([^'"\s]+)/m.exec(code.read('.env', '.env.example'))?.[1];
   const [, scheme = '', file] = (hasSqlite && /^(file:)?([\w./-]+)$/.exec(url ?? '')) || [];

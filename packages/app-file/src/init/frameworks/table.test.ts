@@ -186,3 +186,10 @@ it('finds the uploads despite an unrelated constant, and names collectstatic unt
   expect(data).toMatchObject({ services: { web: { volumes: ['media:/app/src/media'] } } });
   expect(tasks).toContain('collectstatic');
 });
+
+it('names a native driver that SvelteKit would bundle', async () => {
+  const devDependencies = { '@sveltejs/kit': '2', '@libsql/client': '1' };
+  expect((await prepare({ 'package.json': JSON.stringify({ devDependencies }) })).tasks).toContain(
+    'Move @libsql/client',
+  );
+});
