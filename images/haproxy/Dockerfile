@@ -22,9 +22,10 @@ FROM rollcall/base
 USER 0:0
 COPY --from=haproxy /brought/ /
 COPY --from=nginx /brought/ /
-RUN haproxy -v; nginx -v; install -d -m 1777 /usr/local/etc/haproxy /var/lib/rollcall /var/cache/rollcall; install -d -m 777 /var/lib/rollcall-ports
+RUN haproxy -v; nginx -v; install -d -m 1777 /usr/local/etc/haproxy /var/lib/rollcall /var/cache/rollcall; install -d -m 777 /var/lib/rollcall-ports /var/lib/rollcall-stats
 COPY --from=app-runtime /app-runtime/ /usr/share/rollcall/app-runtime/
 COPY rootfs/ /
+COPY assets/ /opt/rollcall/haproxy/page/
 COPY role/ /opt/rollcall/role/
 # Compile as root, which owns the code, then switch back to the base image's user.
 RUN node /opt/rollcall/node_modules/@rollcall/handler/dist/compile.js
@@ -34,6 +35,8 @@ USER 7373:7373
 LABEL rollcall.service-names=supported rollcall.port-holders=supported rollcall.name-holders=supported
 # It has export-runtime.
 LABEL rollcall.runtime-volume=supported
+# It records a history, for which the CLI mounts a volume.
+LABEL rollcall.stats=supported
 # The version of the gateway. Raise it when running gateways should be replaced.
 LABEL rollcall.gateway=2
 

@@ -7,6 +7,7 @@ export { otherChange } from './execute/change.ts';
 export { ensureHelper, portHolder, removeHelpers } from './execute/helpers.ts';
 export { readRestoreTests, recordRestores } from './features/backups/records.ts';
 export { dataAccess, exportData } from './features/backups/transfer.ts';
+export { gatewayProblems } from './features/gateway/problems.ts';
 export { derivePreviewName } from './features/previews/name.ts';
 export { isRecoveryUnfinished } from './features/recovery/recovery.ts';
 export { mayMigrate, rehearse } from './features/rehearsal/rehearse.ts';
@@ -14,6 +15,8 @@ export { type RehearsalReport, rehearsalRisks, type Verdict } from './features/r
 export { removeAbandonedRehearsals } from './features/rehearsal/sandbox.ts';
 export { requireWorkload } from './features/restore/desired.ts';
 export { fileTarget } from './features/restore/from-file.ts';
+export { readAppHistory, statsMounts } from './features/stats/history.ts';
+export { readUsage, type Usage } from './features/stats/usage.ts';
 export { withoutRuntime } from './model/container.ts';
 export { DATA_STORE, DATABASE_TARGET, imagesNamed, SQL_SERVER } from './model/data-stores.ts';
 export {
@@ -22,10 +25,14 @@ export {
   RUN_DIRECTORY,
   RUNTIME_MOUNTS,
   RUNTIME_VOLUME_PREFIX,
+  statsVolume,
 } from './model/mounts.ts';
 export { PIN_IMAGE_LABEL } from './model/pins.ts';
 export { publicHttpPort } from './model/service-names.ts';
+export { timedAppLines } from './state/app-lines.ts';
+export { isSelected } from './state/log-query.ts';
 export { readWithMarkers } from './state/markers.ts';
+export { plainMemoryProblems } from './state/out-of-memory.ts';
 export type { RestoreTest } from './state/overview/overview.ts';
 export { readRestarts, withRestarts } from './state/overview/restarts.ts';
 export { readyTimeoutFor } from './verify/readiness/timeouts.ts';

@@ -14,6 +14,7 @@ import { followsEvents, type Role } from './role.ts';
 import { gossipKey, type Settings } from './settings.ts';
 import type { Signals } from './signals.ts';
 import { readBefore, StatusFile } from './status-file.ts';
+import { usageQuery } from './usage.ts';
 
 const S6_READINESS_FD = 3;
 
@@ -78,6 +79,7 @@ export async function hostRole(
 
   await host.start();
   cluster.queries.answer(reportQuery, () => host.report());
+  cluster.queries.answer(usageQuery, async () => host.usage());
   signals.handle({
     SIGTERM: (receivedAt) => void host.stop(receivedAt).then(() => process.exit(0)),
     SIGUSR1: () => void host.drain(),

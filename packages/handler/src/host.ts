@@ -23,6 +23,7 @@ import { AGENT } from './services.ts';
 import { duplicateNameProblem, nodeStatus, type Phase } from './status.ts';
 import type { StatusFile } from './status-file.ts';
 import { steadyNow } from './steady-now.ts';
+import { type NodeUsage, readNodeUsage } from './usage.ts';
 
 /** The grace period for a role's `drain` hook to return after the drain timeout. */
 const OVERRUN_MS = 200;
@@ -142,6 +143,10 @@ export class Host {
       disk: await readDisk('/'),
       role: await this.#running?.report?.(),
     };
+  }
+
+  usage(): NodeUsage {
+    return { ...readNodeUsage(), killedAt: this.#parts.memoryMonitor.outOfMemory?.lastAt };
   }
 
   refresh(): void {

@@ -21,6 +21,14 @@ export { settings } from './settings.ts';
 export type { MemberStatusLine, NodeStatus, Phase } from './status.ts';
 export { steadyNow } from './steady-now.ts';
 export {
+  busyShare,
+  HOST_USAGE_FILES,
+  type HostUsage,
+  hostUsage,
+  type NodeUsage,
+  usageQuery,
+} from './usage.ts';
+export {
   type ConfigOf,
   integer,
   joinVariables,

@@ -68,7 +68,7 @@ function readKills(path: string): number | undefined {
   return kills === undefined ? undefined : Number(kills);
 }
 
-function readText(path: string): string {
+export function readText(path: string): string {
   try {
     return readFileSync(path, 'utf8');
   } catch {

@@ -34,6 +34,7 @@ import { forgetRemovedServices } from './routes/service-files.ts';
 import type { Reachability } from './servers/node-connection.ts';
 import type { NodeConnections, NodeConnectionsOptions } from './servers/node-connections.ts';
 import type { NodeFiles } from './servers/node-files.ts';
+import type { Recorder } from './stats/recorder.ts';
 import { type BalancerStatus, nameStatuses, serverStatuses, serviceStatuses } from './status.ts';
 import type { BalancerConfig } from './variables.ts';
 
@@ -67,6 +68,7 @@ export interface BalancerOptions {
   readonly history: EventHistory;
   readonly maintenance: Pick<Maintenance, 'services' | 'follow' | 'update'>;
   readonly responses: Pick<NodeResponseCounter, 'follow'>;
+  readonly recorder?: Pick<Recorder, 'close'>;
   readonly pace?: PollPace;
   readonly redirectLoops?: RedirectLoops;
   /** Undefined if HTTPS is disabled or failed to start. */
@@ -238,6 +240,7 @@ export class Balancer implements RunningRole {
     clearTimeout(this.#nextPoll);
     this.#connections.close();
     await this.#write();
+    await this.#options.recorder?.close();
   }
 
   /** Resolves with a reconciliation that began no earlier than this call. */

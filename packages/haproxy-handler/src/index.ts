@@ -35,6 +35,10 @@ import { servesNames } from './routes/service-names.ts';
 import { NodeConnections } from './servers/node-connections.ts';
 import { NodeFiles } from './servers/node-files.ts';
 import { services } from './services.ts';
+import { STATS_DIRECTORY } from './stats/format.ts';
+import { statsPages } from './stats/pages.ts';
+import { Recorder } from './stats/recorder.ts';
+import { StatsStore } from './stats/store.ts';
 import { type BalancerConfig, variables } from './variables.ts';
 
 export {
@@ -108,6 +112,8 @@ async function start(context: Context<BalancerConfig>): Promise<Balancer> {
   const history = new EventHistory(paths.EVENT_HISTORY_FILE, log);
   await history.load();
   const requests = new RequestStatistics();
+  const store = new StatsStore(STATS_DIRECTORY, node.boot);
+  const recorder = new Recorder(context, store, requests);
   const responses = new NodeResponseCounter();
   const redirectLoops = new RedirectLoops(steadyNow);
   const pace = new PollPace();
@@ -118,6 +124,7 @@ async function start(context: Context<BalancerConfig>): Promise<Balancer> {
       add: (request) => {
         pace.noteRequest();
         requests.add(request);
+        recorder.add(request);
         responses.add(request);
         connections?.requestEnded(request);
       },
@@ -192,6 +199,7 @@ async function start(context: Context<BalancerConfig>): Promise<Balancer> {
     nodeFiles,
     history,
     responses,
+    recorder,
     redirectLoops,
     https,
     gate,
@@ -229,6 +237,7 @@ async function start(context: Context<BalancerConfig>): Promise<Balancer> {
       }),
       responses: (services) => ({ responses: responses.detail(services) }),
       monitor: () => readMonitorStatus(context.view()),
+      stats: statsPages(context, store, recorder),
       rates: () => rates.own,
       metrics: () => metricsText({ requests: requests.services, ...balancer.status() }),
     },

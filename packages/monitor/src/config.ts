@@ -15,6 +15,8 @@ const configSchema = v.object({
   heartbeat: v.optional(url),
   /** PEM certificates that both URLs may use in addition to the public CAs. */
   ca: v.optional(v.string()),
+  /** Whether it reports the host's memory and CPU. */
+  resources: v.optional(v.boolean()),
   /** The time between two checks. Most other times are multiples of it. */
   intervalMs: v.optional(v.pipe(v.number(), v.integer(), v.minValue(100), v.maxValue(60_000)), 10_000),
 });

@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { type Context, readDisk, steadyNow } from '@rollcall/handler';
+import { type Context, hostUsage, readDisk, steadyNow } from '@rollcall/handler';
 import { type Config, MONITOR_DIRECTORY } from './config.ts';
 import { MINUTE } from './judge/finding.ts';
 import { withRecovery } from './judge/incidents.ts';
@@ -123,7 +123,13 @@ export class Monitor {
     // When the host shuts down, the other containers stop too.
     if (signal.aborted) return;
     const { state, memory, notices } = judge(this.#store.state, this.#memory, {
-      seen: { now: Date.now(), nodes, containers, disks: disks.flatMap((disk) => disk ?? []) },
+      seen: {
+        now: Date.now(),
+        nodes,
+        containers,
+        disks: disks.flatMap((disk) => disk ?? []),
+        host: this.#config.resources ? hostUsage() : undefined,
+      },
       isQuiet: wasQuiet || this.#wasQuiet || steadyNow() < this.#quietUntil,
       unaffected: this.#unaffected,
       intervalMs: this.#config.intervalMs,

@@ -7,7 +7,7 @@ import { TOKEN, WebhookInbox } from './webhook-inbox.ts';
 
 const COMPOSE_FILE = `x-rollcall:
   balancers: 2
-  notify: { url: "\${WEBHOOK}", heartbeat: "\${WEBHOOK}", interval: 1s }
+  notify: { url: "\${WEBHOOK}", heartbeat: "\${WEBHOOK}", interval: 1s, resources: false }
   backup:
     repository: \${REPOSITORY}
     password: \${PASSWORD}

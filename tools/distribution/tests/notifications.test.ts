@@ -40,7 +40,7 @@ beforeAll(async () => {
   const web = { image: 'rollcall/webapp', command: ['node', '-e', APP], environment: ['VERSION'] };
   const file = {
     name,
-    'x-rollcall': { http, stats, balancers: 2, notify: { url: inbox.url, interval: '1s' } },
+    'x-rollcall': { http, stats, balancers: 2, notify: { url: inbox.url, interval: '1s', resources: false } },
     services: { web: { ...web, 'x-rollcall': { route: '/' } }, db: { image, networks: ['back'] } },
     networks: { back: { internal: true } },
   };

@@ -25,7 +25,7 @@ function deploy({ web = {}, backup = {}, migration = '', options = '' } = {}): P
   return app.deploy(
     {
       backup,
-      cluster: { notify: inbox.url },
+      cluster: { notify: { url: inbox.url, resources: false } },
       web: { image, depends_on, 'x-rollcall': { route: '/' }, ...web },
       services: migration ? { migrate } : {},
     },

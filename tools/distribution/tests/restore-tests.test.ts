@@ -15,7 +15,7 @@ beforeAll(async () => {
   inbox = await WebhookInbox.open(app.stage);
   const changes = {
     backup: { services: { db: 'postgres' }, keep: { last: 1 } },
-    cluster: { notify: inbox.url },
+    cluster: { notify: { url: inbox.url, resources: false } },
     db: { volumes: ['db:/var/lib/postgresql/data', 'files:/exports'] },
     web: { volumes: [] },
   };

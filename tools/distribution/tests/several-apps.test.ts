@@ -141,7 +141,11 @@ test("an app reaches its own database, and none of another's containers or volum
   expect(await from('shop')).not.toContain('unreachable');
   for (const app of ['blog', 'preview']) expect(await from(app)).toEqual(targets.map(() => 'unreachable'));
   const volumes = await server.shell(`docker inspect --format '{{range .Mounts}}{{.Name}} {{end}}' blog-ha`);
-  expect(volumes.split(' ').sort()).toEqual(['blog-certificates', 'rollcall.ports.blog']);
+  expect(volumes.split(' ').sort()).toEqual([
+    'blog-certificates',
+    'rollcall.ports.blog',
+    'rollcall.stats.blog',
+  ]);
 });
 
 test('one app replaces its balancer and its nodes while the deploy of another fails', async () => {

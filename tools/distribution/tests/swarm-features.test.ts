@@ -99,7 +99,10 @@ test("the uploads of a Swarm's tasks are marked, and move into a new volume from
 
 test('on a Swarm, commands cause no alerts, and a lost host is one problem until it returns', async () => {
   const [app, inbox] = await Promise.all([openApp(WEB_ONLY), WebhookInbox.open(stage)]);
-  await app.configure({}, { cluster: { notify: { url: inbox.url, heartbeat: inbox.url, interval: '2s' } } });
+  await app.configure(
+    {},
+    { cluster: { notify: { url: inbox.url, heartbeat: inbox.url, resources: false, interval: '2s' } } },
+  );
   for (const VERSION of ['1', '2']) {
     await app.set({ VERSION });
     await app.succeed('deploy --watch 0');

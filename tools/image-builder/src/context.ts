@@ -1,3 +1,4 @@
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type ContextFile, hashInputs, readFiles } from '@rollcall/images';
 import { bundleModule, bundleRole } from './bundle.ts';
@@ -19,6 +20,7 @@ const snapshots = new WeakMap<ImageProject, Promise<Files>>();
  * - `Dockerfile` and `rootfs/`: copied from the project
  * - `modules/@rollcall/<package>/`: each package that the image contains as a module
  * - `role/`: the package that implements the image's role, and `sources.json`, which identifies a running node's build
+ * - `assets/<package>/`: the files that package.json lists under `assets`
  * - `build/`: the project's build-only files
  * - `npm/<package>/`: the programs of the packages in the project's `npm/package-lock.json`
  *
@@ -79,6 +81,7 @@ async function readSourceFiles(project: ImageProject): Promise<Files> {
   const modulesThere = [project, ...below].flatMap((image) => image.modules);
   const parts = await Promise.all([
     ...['rootfs', 'build', 'npm'].map((name) => under(name, readFiles(join(directory, name)))),
+    readAssets(project),
     ...modules.map((name) => under(`modules/${name}`, bundleModule(directoryOf(name, directory)))),
     ...(role === undefined ? [] : [under('role', bundleRole(directoryOf(role, directory), modulesThere))]),
   ]);
@@ -86,6 +89,19 @@ async function readSourceFiles(project: ImageProject): Promise<Files> {
     ['Dockerfile', { content: Buffer.from(project.dockerfile), mode: 0o644 }],
     ...parts.flat(),
   ]);
+}
+
+async function readAssets({
+  package: { assets = {} },
+  directory,
+}: ImageProject): Promise<[string, ContextFile][]> {
+  const read = async (name: string, path: string): Promise<[string, ContextFile]> => [
+    `assets/${name}/${path}`,
+    { content: await readFile(join(directoryOf(name, directory), path)), mode: 0o644 },
+  ];
+  return await Promise.all(
+    Object.entries(assets).flatMap(([name, paths]) => paths.map((path) => read(name, path))),
+  );
 }
 
 async function under(

@@ -28,6 +28,8 @@ export interface PackageJson {
   description: string;
   license: string;
   dependencies?: Record<string, string>;
+  /** The files of dependencies that an image contains as they are, by package. */
+  assets?: Record<string, string[]>;
 }
 
 /** @throws ImageBuilderError PROJECT_INVALID if package.json is invalid or inconsistent with the Dockerfile */

@@ -20,7 +20,10 @@ export async function npmPackages(project: ImageProject): Promise<PackageFound[]
   const programs = await Promise.all(
     images.map(({ directory }) => lockedDirectories(directory, process.arch)),
   );
-  const directories = new Set([...files.flat().map(packageDirectoryOf), ...programs.flat()]);
+  const assets = images.flatMap((image) =>
+    Object.keys(image.package.assets ?? {}).map((name) => directoryOf(name, image.directory)),
+  );
+  const directories = new Set([...assets, ...files.flat().map(packageDirectoryOf), ...programs.flat()]);
   const found = await Promise.all([...directories].map(describe));
   return found.sort((a, b) => (a.purl < b.purl ? -1 : 1));
 }

@@ -2,7 +2,8 @@
 
 import { posix } from 'node:path';
 
-const FEATURES = 'gateway monitor backups releases restore recovery outcome unmounted previews rehearsal';
+const FEATURES =
+  'gateway monitor backups releases restore recovery outcome unmounted previews rehearsal stats';
 
 /**
  * The directories in each package's `src`, lowest first. Unlisted files at the top of `src` are above them all.

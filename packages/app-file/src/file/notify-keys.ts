@@ -1,7 +1,7 @@
 /** The keys under `x-rollcall.notify`. */
 import { WEBHOOK_FORMATS } from '@rollcall/monitor';
 import * as v from 'valibot';
-import { mapping, parseDuration, scalar, text } from './values.ts';
+import { boolean, mapping, parseDuration, scalar, text } from './values.ts';
 
 const INVALID_URL = 'must be one http:// or https:// URL, with any space or # percent-encoded';
 const LOOPBACK = /^((.+\.)?localhost\.?|127(\.\d+){3}|0\.0\.0\.0|\[::1?\])$/;
@@ -30,5 +30,5 @@ const interval = scalar('must be a duration from 1s to 1m', (given) => {
 export const notifyKeys = v.pipe(
   v.unknown(),
   v.transform((value) => (typeof value === 'string' ? { url: value } : value)),
-  mapping({ url, format, heartbeat: url, ca: text, interval }, true),
+  mapping({ url, format, heartbeat: url, ca: text, interval, resources: boolean }, true),
 );

@@ -23,10 +23,13 @@ const url = 'https://ntfy.example.com/secret';
 const ca = '-----BEGIN CERTIFICATE-----';
 
 it.each([
-  [url, { webhook: { url, format: 'ntfy' } }],
-  [{ URL: ` ${url}\r\n`, format: '', heartbeat: '' }, { webhook: { url, format: 'ntfy' } }],
+  [url, { webhook: { url, format: 'ntfy' }, resources: true }],
   [
-    { url, format: 'Slack', interval: '30s' },
+    { URL: ` ${url}\r\n`, format: '', heartbeat: '' },
+    { webhook: { url, format: 'ntfy' }, resources: true },
+  ],
+  [
+    { url, format: 'Slack', interval: '30s', resources: false },
     { webhook: { url, format: 'slack' }, intervalMs: 30_000 },
   ],
   [{ heartbeat: url, ca: '' }, { heartbeat: url }],

@@ -25,13 +25,14 @@ export async function monitorServices(
   taken: readonly string[],
 ): Promise<BuiltIn[]> {
   if (!hasMonitor(app)) return [];
-  const { url, format, heartbeat, ca, interval } = app.cluster.notify ?? {};
+  const { url, format, heartbeat, ca, interval, resources = Boolean(url) } = app.cluster.notify ?? {};
   const config: MonitorConfig = {
     app: app.name,
     webhook: url ? { url, format: format || formatOf(url) } : undefined,
     heartbeat: heartbeat || undefined,
     ca: url || heartbeat ? await contentOrFile(ca, ['notify', 'ca'], PEM_CERTIFICATE, project) : undefined,
     intervalMs: interval,
+    ...(resources && { resources }),
   };
   const plain = specs.filter((spec) =>
     app.services.some(({ service, role }) => service === spec.service && role === 'plain'),

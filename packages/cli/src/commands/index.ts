@@ -25,6 +25,7 @@ import { run } from './run.ts';
 import { scale } from './scale.ts';
 import { schema } from './schema.ts';
 import { secrets } from './secrets.ts';
+import { stats } from './stats.ts';
 import { tunnel } from './tunnel.ts';
 import { up } from './up.ts';
 import { upgrade } from './upgrade.ts';
@@ -34,7 +35,7 @@ import { wrap } from './wrap.ts';
 /** The commands in the order of the help. */
 export const commandGroups: Readonly<Record<string, readonly Command[]>> = {
   'Everyday commands': [deploy, up, ps, logs, releases, rollback, scale, why, down],
-  'Server commands': [apps, dashboard],
+  'Server commands': [apps, stats, dashboard],
   'Container commands': [run, exec, tunnel, restart, jobs],
   'Backup commands': [backup, backups, restore],
   'Traffic commands': [drain, maintenance, add, remove],

@@ -8,19 +8,20 @@ import {
   earlierLogs,
   type FoundContainer,
   findNode,
+  type LogOptions,
   type LogQuery,
   leavingContainers,
   type NamedLine,
-  newAppLines,
   nodeNamed,
   nodesWithApp,
-  parseSince,
   requireAnyNodes,
+  type StdoutLine,
   tailOf,
   timedLine,
 } from '@rollcall/deploy';
+import { isSelected, timedAppLines } from '@rollcall/deploy/internal';
 import type { Host } from '../host.ts';
-import { clusterOptions, node } from '../options/common-options.ts';
+import { clusterOptions, node, requirePeriod, time } from '../options/common-options.ts';
 import { flag, single, withoutAlias } from '../options/options.ts';
 import type { Output } from '../output/stream.ts';
 import { type Color, createPaint } from '../output/text.ts';
@@ -28,6 +29,8 @@ import { defineCommand } from './command.ts';
 import { openCluster } from './open-cluster.ts';
 
 const DEFAULT_TAIL = 100;
+/** The engine's tail also counts the lines that are hidden. */
+const GOSSIP_LINES = 200;
 const COLORS: readonly Color[] = ['cyan', 'green', 'magenta', 'yellow', 'blue'];
 
 const options = {
@@ -41,12 +44,16 @@ const options = {
     allowed: 'a number of lines, or all',
     read: (text) => (text === 'all' ? 'all' : /^\d{1,7}$/.test(text) ? Number(text) : undefined),
   }),
-  since: single({
-    description: 'Show only lines since this time, such as 30m, 2d or 2026-03-01T12:00',
-    placeholder: 'TIME',
-    allowed: 'a duration such as 30m or 2d, or a time such as 2026-03-01T12:00',
-    read: (text) => parseSince(text, Date.now()),
+  since: time({ description: 'Show only lines since this time, such as 30m, 2d or 2026-03-01T12:00' }),
+  until: time({ description: 'Show only lines before this time' }),
+  grep: single({
+    description: 'Show only lines that match a regular expression; without capital letters, it ignores case',
+    placeholder: 'PATTERN',
+    allowed: 'a regular expression, with a backslash before any literal ( [ * + or ?',
+    read: parsePattern,
   }),
+  timestamps: flag({ description: 'Begin each line with its time in UTC', alias: 't' }),
+  gossip: flag({ description: 'Include the routine lines about membership' }),
   current: flag({ description: 'Leave out the logs of removed containers' }),
   app: flag({ description: "Show only the app's output, unmodified" }),
   ...clusterOptions,
@@ -70,26 +77,38 @@ export const logs = defineCommand({
     ['Follow the logs of all nodes', 'rollcall logs -f'],
     ['Show the whole log of one node', 'rollcall logs s2 --tail all'],
     ['Show the last two hours of a service, across deploys', 'rollcall logs web --since 2h'],
+    ["Find last night's timeouts", 'rollcall logs --since 12h --until 6h --grep timeout --timestamps'],
     ["Process your app's JSON logs", 'rollcall logs --app | jq .msg'],
     ["Show the balancer's warnings", 'rollcall logs ha | grep \'"level":"warn"\''],
   ],
   locks: false,
   async run(values, host) {
+    requirePeriod(values);
+    if (values.until && values.follow)
+      throw new CliError('USAGE', '--until cannot be combined with --follow');
     const orchestrator = await openCluster(values, host);
     const found = await requireAnyNodes(await orchestrator.read());
-    const { node: name, since = '', tail = since ? 'all' : DEFAULT_TAIL, app } = values;
-    const query = { name, since, tail, app };
+    const {
+      node: name,
+      since = '',
+      tail = since ? 'all' : DEFAULT_TAIL,
+      app,
+      until,
+      grep,
+      timestamps,
+    } = values;
+    const query = { name, since, until, grep, tail, app, hidesGossip: !app && !values.gossip };
     const all = [...allContainers(found), ...leavingContainers(found)];
     // A node comes before a service with the same name.
     const named = name === undefined ? undefined : nodeNamed(all, name);
     const containers = named ? [named] : all.filter(({ service }) => name === undefined || service === name);
     // Names are reused, so a node's name means only the existing node unless the user requests a period.
     const isCurrent =
-      values.current || (!since && containers.length > 0 && (named !== undefined || values.follow));
+      values.current || (!since && !until && containers.length > 0 && (named !== undefined || values.follow));
     const earlier = isCurrent ? undefined : await earlierLogs(found, query);
     if (name !== undefined && containers.length === 0 && !earlier)
       findNode({ ...found, containers: all }, name);
-    const view = { ...query, containers, earlier: earlier ?? [], follow: values.follow };
+    const view = { ...query, containers, earlier: earlier ?? [], follow: values.follow, timestamps };
     await (app ? showApps : showAll)(view, found, host);
   },
 });
@@ -98,7 +117,18 @@ interface View extends LogQuery {
   readonly containers: readonly FoundContainer[];
   readonly earlier: readonly NamedLine[];
   readonly follow: boolean;
+  readonly timestamps: boolean;
 }
+
+function parsePattern(text: string): RegExp | undefined {
+  try {
+    return new RegExp(text, text === text.toLowerCase() ? 'i' : '');
+  } catch {
+    return undefined;
+  }
+}
+
+const stamp = ({ at }: StdoutLine, { timestamps }: View) => (timestamps ? `${at.slice(0, 23)}Z ` : '');
 
 /** Existing lines are sorted by time. New lines follow as the engine sends them. */
 async function showApps(view: View, { engine }: Cluster, { stdout, signal }: Host): Promise<void> {
@@ -107,13 +137,21 @@ async function showApps(view: View, { engine }: Cluster, { stdout, signal }: Hos
   if (containers.length > 0 && nodes.length + earlier.length === 0) throw noApp(containers);
   const soFar = await Promise.all(nodes.map((node) => appLinesSoFar(node, engine, since)));
   // The engine's own tail option would also count the lines of other s6 services.
-  const last = soFar.flatMap((lines) => tailOf(lines, tail));
-  for (const { bytes } of [...earlier, ...last].sort(byTime)) stdout.write(bytes);
+  const last = soFar.flatMap((lines) =>
+    tailOf(
+      lines.filter((line) => isSelected(line, view)),
+      tail,
+    ),
+  );
+  const print = (line: StdoutLine) =>
+    stdout.write(Buffer.concat([Buffer.from(stamp(line, view)), line.bytes]));
+  for (const line of [...earlier, ...last].sort(byTime)) print(line);
   if (!view.follow) return;
   await Promise.all(
     nodes.map(async (node, index) => {
       const after = soFar[index]?.at(-1)?.at ?? since;
-      for await (const line of newAppLines(node, after, engine, signal)) stdout.write(line);
+      for await (const line of timedAppLines(node, after, engine, signal))
+        if (isSelected(line, view)) print(line);
     }),
   );
 }
@@ -126,28 +164,37 @@ function noApp(containers: readonly FoundContainer[]): CliError {
   });
 }
 
-/** Lines are sorted by the engine's time, which is not shown. Followed ones are interleaved as they arrive. */
+/** Lines are sorted by the engine's time. Followed ones are interleaved as they arrive. */
 async function showAll(view: View, { engine }: Cluster, { stdout, signal }: Host): Promise<void> {
   const { containers, earlier, follow, since, tail } = view;
   const prefixes = linePrefixes([...containers.map(displayName), ...earlier.map(({ name }) => name)], stdout);
-  const print = (name: string, text: string) => stdout.write(`${prefixes.get(name)}${text}\n`);
-  const read = (use: (name: string, line: string) => void) =>
-    Promise.all(
-      containers.map(async (container) => {
-        for await (const line of engine.logs(container.id, {
-          follow,
-          since,
-          tail,
-          signal,
-          timestamps: !follow,
-        }))
-          use(displayName(container), line);
-      }),
+  const print = (line: NamedLine) =>
+    stdout.write(
+      `${prefixes.get(line.name)}${stamp(line, view)}${String(line.bytes).replace(/\r?\n$/, '')}\n`,
     );
-  const lines = [...earlier];
-  if (!follow) await read((name, line) => lines.push({ name, ...timedLine(line) }));
-  for (const { name, bytes } of lines.sort(byTime)) print(name, bytes.toString().replace(/\r?\n$/, ''));
-  if (follow) await read(print);
+  async function* read(container: FoundContainer, options: LogOptions): AsyncGenerator<NamedLine> {
+    for await (const text of engine.logs(container.id, { ...options, signal, timestamps: true }))
+      yield { name: displayName(container), ...timedLine(text) };
+  }
+  const count = tail === 'all' || view.until || view.grep ? 'all' : tail + GOSSIP_LINES;
+  const existing = await Promise.all(
+    containers.map(async (container) => {
+      const lines: NamedLine[] = [];
+      let after = since;
+      for await (const line of read(container, { follow: false, since, tail: count })) {
+        if (line.at > after) after = line.at;
+        if (isSelected(line, view)) lines.push(line);
+      }
+      return { container, after, lines: tailOf(lines, tail) };
+    }),
+  );
+  for (const line of [...earlier, ...existing.flatMap(({ lines }) => lines)].sort(byTime)) print(line);
+  await Promise.all(
+    (follow ? existing : []).map(async ({ container, after }) => {
+      for await (const line of read(container, { follow, since: after, tail: 'all' }))
+        if (line.at > after && isSelected(line, view)) print(line);
+    }),
+  );
 }
 
 function linePrefixes(all: readonly string[], stdout: Output): Map<string, string> {

@@ -5,7 +5,7 @@ import {
   joinText,
   withAlerts,
 } from '@rollcall/deploy';
-import { readRestarts, readRestoreTests, withRestarts } from '@rollcall/deploy/internal';
+import { plainMemoryProblems, readRestarts, readRestoreTests, withRestarts } from '@rollcall/deploy/internal';
 import { upgradeWarnings } from '@rollcall/drivers';
 import { clusterOptions, json } from '../options/common-options.ts';
 import { overviewText } from '../output/overview-text.ts';
@@ -35,16 +35,21 @@ export const ps = defineCommand({
     const { stdout, stderr, progress } = host;
     const orchestrator = await openCluster(values, host);
     const found = await orchestrator.read();
-    const [observed, monitor, restoreTests, restarts, ...warnings] = await Promise.all([
+    const [observed, monitor, restoreTests, restarts, kills, ...warnings] = await Promise.all([
       orchestrator.status(found),
       askMonitor({}, found, host.clock),
       readRestoreTests(found),
       readRestarts(found),
+      plainMemoryProblems(found),
       clientAddressWarnings(found),
       upgradeWarnings(found, host),
     ]);
     const overview = {
-      ...withAlerts(withRestarts(observed, restarts), monitor, found),
+      ...withAlerts(
+        withRestarts({ ...observed, problems: [...observed.problems, ...kills] }, restarts),
+        monitor,
+        found,
+      ),
       ...(restoreTests.length > 0 && { restoreTests }),
     };
     const { machines, ...report } = overview;

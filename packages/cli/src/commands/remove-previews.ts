@@ -13,6 +13,7 @@ import {
   requireKind,
   socketsVolume,
 } from '@rollcall/deploy';
+import { statsVolume } from '@rollcall/deploy/internal';
 import { certificatesVolume, openDriver, otherEngine } from '@rollcall/drivers';
 import type { ChangeOptions } from './change.ts';
 import type { CommandHost } from './command.ts';
@@ -42,7 +43,7 @@ export async function removePreview(
   // A failed deploy, an interrupted removal or a prune leaves these without a container.
   await (await History.read(cluster)).discard();
   await engine.removeVolume(certificatesVolume(name));
-  await engine.removeVolume(socketsVolume(name));
+  for (const volume of [socketsVolume(name), statsVolume(name)]) await engine.removeVolume(volume);
   // Compose names the images that it builds after the preview, so no later build replaces them.
   const services = new Set([
     ...location.services,

@@ -34,6 +34,7 @@ import {
   type Text,
   workerState,
 } from '@rollcall/deploy';
+import { gatewayProblems } from '@rollcall/deploy/internal';
 import { isNodeName } from '@rollcall/membership';
 import { clusterOptions, json } from '../options/common-options.ts';
 import { required, single } from '../options/options.ts';
@@ -96,9 +97,11 @@ async function explainUrl(
   asJson: boolean,
   host: CommandHost,
 ): Promise<void> {
-  const report = await reportFor(address, found);
-  if (asJson) host.printJson(report);
-  else host.stdout.write(reportText(report));
+  const [report, problems] = await Promise.all([reportFor(address, found), gatewayProblems(found)]);
+  const gateway = problems.map(({ problem }) => problem);
+  if (asJson) return host.printJson({ ...report, ...(gateway.length > 0 && { gatewayProblems: gateway }) });
+  for (const problem of gateway) host.print(msg`The server's gateway has a problem: ${problem}.\n`);
+  host.stdout.write(reportText(report));
 }
 
 /** @throws CliError `NODE_DOWN` if no balancer responds */

@@ -6,6 +6,7 @@ import {
   msg,
   ORDERS,
   PREVIEW_NAME_SYNTAX,
+  parseSince,
   READY_TIMEOUT_SECONDS,
   RESERVED_VARIABLES,
   routesVariable,
@@ -226,4 +227,21 @@ export function snapshotId(help: OptionHelp) {
     hint: () => msg`${suggest('backups')} lists the IDs. Omit the option for ${String(help.defaultText)}.`,
     read: (text) => (/^[0-9a-f]{4,64}$/i.test(text) ? text.toLowerCase() : undefined),
   });
+}
+
+export function time(help: OptionHelp) {
+  return single({
+    ...help,
+    placeholder: 'TIME',
+    allowed: 'a duration such as 30m or 2d, or a time such as 2026-03-01T12:00',
+    read: (text) => parseSince(text, Date.now()),
+  });
+}
+
+/** @throws CliError `USAGE` */
+export function requirePeriod({ since, until }: Record<'since' | 'until', string | undefined>): void {
+  if (since && until && until <= since)
+    throw new CliError('USAGE', '--until must be later than --since', {
+      advice: 'Both durations count back from now, as in --since 10h --until 8h.',
+    });
 }

@@ -1,4 +1,5 @@
-/** Keeps the monitor informed while a command changes its app. Nothing here makes the command fail. */
+/** Keeps the monitor and the history informed while a command changes its app. Nothing here makes the command fail. */
+
 import { randomUUID } from 'node:crypto';
 import { type MonitorRequest, parseConfig, type post, type Webhook, webhookOf } from '@rollcall/monitor';
 import { newBlindSpots } from '../features/monitor/blind-spots.ts';
@@ -6,6 +7,7 @@ import { askMonitor, deployedConfig, findMonitor } from '../features/monitor/cli
 import { readExpected, withLost } from '../features/monitor/expected.ts';
 import { isMonitor, MONITOR_SECRET } from '../features/monitor/spec.ts';
 import { unaffectedIds } from '../features/monitor/unaffected.ts';
+import { recordChange } from '../features/stats/history.ts';
 import { CliError } from '../model/errors.ts';
 import type { DesiredApp } from '../plan/desired.ts';
 import type { DriverContext } from '../plan/driver.ts';
@@ -43,14 +45,17 @@ export async function executeMonitored(
   announcement: Announcement | 'none' | undefined = announcementOf(plan),
 ): Promise<void> {
   const { desired } = plan;
-  if (announcement === 'none' || !(findMonitor(outer) || desired.workloads?.some(isMonitor)))
+  const hasMonitor = findMonitor(outer) || desired.workloads?.some(isMonitor);
+  if (announcement === 'none' || (!hasMonitor && plan.changes.length === 0))
     return await execute(plan, outer);
-
   const context = { ...outer, succeededBackups: {} };
   const ended = new AbortController();
-  const quiet = { quietSeconds: QUIET_SECONDS, unaffected: await unaffectedIds(plan, outer).catch(() => []) };
+  const quiet = {
+    quietSeconds: QUIET_SECONDS,
+    unaffected: hasMonitor ? await unaffectedIds(plan, outer).catch(() => []) : [],
+  };
   await askMonitor(quiet, context, context.clock);
-  const renewing = renewQuiet(quiet, context, ended.signal);
+  const renewing = hasMonitor && renewQuiet(quiet, context, ended.signal);
   const end = async (error?: unknown) => {
     if (ended.signal.aborted) return;
     ended.abort();
@@ -94,6 +99,14 @@ async function conclude(outcome: Outcome, context: MonitoredContext): Promise<vo
     webhook,
   } = (await readResult(outcome, context).catch(() => undefined)) ?? {};
   const event = announcement && { ...eventOf(announcement, error, release), id: randomUUID() };
+  const marked = event && {
+    kind: event.kind,
+    text: event.text,
+    ...(event.status === 'succeeded' && event.kind !== 'restore' && { release: release?.number }),
+  };
+  const record = async () =>
+    recordChange(cluster, await context.driver.hosts?.primary(), release?.number, marked);
+  await record().catch(() => undefined);
   const status =
     expected && (await askMonitor({ quietSeconds: 0, expected, backups, event }, cluster, clock));
   if (!status && findMonitor(cluster))

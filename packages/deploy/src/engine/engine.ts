@@ -207,6 +207,8 @@ export interface Engine extends ImageStore {
   life(id: string): Promise<ContainerLife>;
   /** In bytes, without the file cache that the kernel can drop; 0 for a container that is not running. */
   memoryUsage(id: string): Promise<number>;
+  /** Adds its CPU time so far, at a time of the engine's clock. Undefined if it is not running, or out of reach. */
+  usage?(id: string): Promise<Record<'at' | 'cpuMs' | 'memoryBytes', number> | undefined>;
   /** Undefined for a container that has no health check, or is gone. */
   health(id: string): Promise<ContainerHealth | undefined>;
   /** Starts a command with an open stdin, without a shell. Returns undefined if the container is not running. */

@@ -29,6 +29,8 @@ export const GATEWAY_DIRECTORY = '/var/lib/rollcall-gateway';
 /** A node whose image lacks the runtime has one volume at both of these paths. */
 export const RUNTIME_MOUNTS = ['/opt/rollcall', '/opt/s6'];
 export const RUNTIME_VOLUME_PREFIX = 'rollcall.runtime.';
+/** The balancers record the app's history there. */
+export const statsVolume = (cluster: string) => `rollcall.stats.${cluster}`;
 /** There, /opt/rollcall/app is a link to this directory, which no mount of the user's covers. */
 export const APP_DIRECTORY = '/.rollcall-app';
 export const RUN_DIRECTORY = '/run/rollcall';
@@ -49,7 +51,7 @@ export function isRuntimeVolume(mount: Mount): boolean {
     [HOLDER_SOCKETS, GATEWAY_DIRECTORY, SCHEDULE_DIRECTORY, MONITOR_DIRECTORY].includes(mount.path)
   )
     return true;
-  if (mount.source.startsWith(RUNTIME_VOLUME_PREFIX)) return true;
+  if ([RUNTIME_VOLUME_PREFIX, statsVolume('')].some((prefix) => mount.source.startsWith(prefix))) return true;
   return isAnonymous(mount) && RUNTIME_PATHS.includes(mount.path);
 }
 

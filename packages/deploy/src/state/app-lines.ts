@@ -54,14 +54,19 @@ export async function appLinesSoFar(
 }
 
 /** Streams the lines after a timestamp. */
-export async function* newAppLines(
+export async function* timedAppLines(
   { container, form }: NodeWithApp,
   after: string,
   engine: Engine,
   signal: AbortSignal,
-): AsyncGenerator<Buffer> {
+): AsyncGenerator<StdoutLine> {
   for await (const { at, bytes } of engine.stdout(container.id, { follow: true, signal, since: after })) {
     const line = at > after ? extractAppLine(bytes, form) : undefined;
-    if (line) yield line;
+    if (line) yield { at, bytes: line };
   }
+}
+
+/** The same without their times. */
+export async function* newAppLines(...args: Parameters<typeof timedAppLines>): AsyncGenerator<Buffer> {
+  for await (const { bytes } of timedAppLines(...args)) yield bytes;
 }

@@ -12,6 +12,11 @@ export interface LogQuery {
   readonly name: string | undefined;
   /** A result of `parseSince`, or empty. */
   readonly since: string;
+  /** The same for the first time that is left out. */
+  readonly until?: string | undefined;
+  readonly grep?: RegExp | undefined;
+  readonly hidesGossip?: boolean;
+  /** It counts the selected lines. */
   readonly tail: number | 'all';
   /** Selects only the app's output. */
   readonly app: boolean;
@@ -32,6 +37,15 @@ export function parseSince(text: string, nowMs: number): string | undefined {
   const seconds = UNIT_SECONDS.reduce((sum, unit, index) => sum + unit * Number(amounts?.[index] ?? 0), 0);
   const ms = amounts ? nowMs - seconds * 1000 : Date.parse(`${day}T${time}`);
   return Number.isNaN(ms) ? undefined : `${new Date(Math.max(0, ms)).toISOString().slice(0, -5)}.000000000Z`;
+}
+
+/** Serf's banner, its routine lines, and members that come and go as planned. */
+const GOSSIP =
+  /^serf: (?!.*([Ee]rror|\[(ERR|WARN)))|^serf: .*Serf shutdown detected|^\{(?!.*"(failed|refused)").*"msg":"membership"\}/;
+
+export function isSelected({ at, bytes }: StdoutLine, { until, grep, hidesGossip }: LogQuery): boolean {
+  const text = String(bytes).replace(/\r?\n$/, '');
+  return !(until && at >= until) && !(hidesGossip && GOSSIP.test(text)) && (grep?.test(text) ?? true);
 }
 
 export function tailOf<Line>(lines: readonly Line[], tail: LogQuery['tail']): Line[] {
@@ -59,16 +73,20 @@ export async function earlierLogs(
     const lines = found
       .filter(({ log }) => logs.includes(log))
       .flatMap(({ log, lines }) => lines.map((line) => ({ ...line, name: title(log) })))
-      .filter(({ at, isApp }) => at >= since && (isApp || !app));
+      .filter((line) => line.at >= since && (line.isApp || !app) && isSelected(line, query));
     return tailOf(lines.sort(byTime), tail);
   });
 }
 
 /** A log need not be downloaded if the ones after it fill the tail. */
-function mayContribute(log: KeptLog, ofService: readonly KeptLog[], { since, tail, app }: LogQuery): boolean {
+function mayContribute(
+  log: KeptLog,
+  ofService: readonly KeptLog[],
+  { since, until, grep, tail, app }: LogQuery,
+): boolean {
   const count = ({ lines, appLines }: KeptLog) => (app ? appLines : lines);
   const later = ofService.filter(({ from }) => from > log.to).reduce((sum, each) => sum + count(each), 0);
-  return log.to >= since && count(log) > 0 && (tail === 'all' || later < tail);
+  return log.to >= since && count(log) > 0 && (Boolean(until || grep) || tail === 'all' || later < tail);
 }
 
 function title({ node, release }: KeptLog): string {

@@ -15,6 +15,7 @@ import {
   stopSeconds,
   variablesOf,
 } from '@rollcall/deploy';
+import { statsMounts } from '@rollcall/deploy/internal';
 import { signalForS6 } from '../images/wrap/wrap-recipe.ts';
 import { commandVariables, dropsCmd } from './app-command.ts';
 import { portOptions } from './balancer-ports.ts';
@@ -42,6 +43,7 @@ export function createOptions(
     ...Object.values({ ...spec.volumes, ...container.inheritedVolumes }),
     ...certificateMounts(cluster, published),
     ...scheduleMounts(cluster, container),
+    ...statsMounts(cluster, container, defaults.image),
     ...ports.volumes,
   ];
   const { Volumes, Binds, Tmpfs } = mounts(volumes, spec, defaults);

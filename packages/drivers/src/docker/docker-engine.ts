@@ -54,7 +54,7 @@ import { asNetwork, endpointOptions } from './endpoints.ts';
 import { engineError, isNotRunning } from './engine-error.ts';
 import { gatewayPartOptions } from './gateway-options.ts';
 import { readHostIpv6 } from './host-ipv6.ts';
-import { asContainer, asHealth, asLife, disposableVolumes } from './inspection.ts';
+import { asContainer, asHealth, asLife, asUsage, disposableVolumes } from './inspection.ts';
 import { mountedOptions } from './mounted-runtime.ts';
 import { statPath } from './path-stat.ts';
 import { withVolumes } from './remount.ts';
@@ -397,11 +397,14 @@ export class DockerEngine extends DockerImageStore implements Engine {
   }
 
   async memoryUsage(id: string): Promise<number> {
-    const reading = this.docker.getContainer(id).stats({ stream: false, 'one-shot': true });
-    const found = await this.ask("read a container's statistics", reading, [404, 409]);
-    const { usage = 0, stats } = found?.memory_stats ?? {};
-    // These are the names in cgroup v1 and v2.
-    return Math.max(0, usage - (stats?.total_inactive_file ?? stats?.inactive_file ?? 0));
+    return (await this.usage(id))?.memoryBytes ?? 0;
+  }
+
+  async usage(id: string) {
+    const place = await this.findContainer(id);
+    const reading = place?.docker.getContainer(place.id).stats({ stream: false, 'one-shot': true });
+    const found = reading && (await this.ask("read a container's statistics", reading, [404, 409]));
+    return found && asUsage(found);
   }
 
   async health(id: string): Promise<ContainerHealth | undefined> {

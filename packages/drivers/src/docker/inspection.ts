@@ -110,3 +110,14 @@ function asDate(text: string): Date | undefined {
   const date = new Date(text);
   return date.getTime() > 0 ? date : undefined;
 }
+
+export function asUsage({
+  read,
+  cpu_stats: cpu,
+  memory_stats: { usage = 0, stats },
+}: Dockerode.ContainerStats) {
+  // These are the names in cgroup v1 and v2.
+  const memoryBytes = Math.max(0, usage - (stats?.total_inactive_file ?? stats?.inactive_file ?? 0));
+  const at = Date.parse(read);
+  return at > 0 ? { at, cpuMs: cpu.cpu_usage.total_usage / 1e6, memoryBytes } : undefined;
+}

@@ -1,6 +1,7 @@
 /** Creates, cleans up and removes what a cluster has in its Swarm besides nodes. */
 
 import { all, CLUSTER_LABEL, CliError, socketsVolume } from '@rollcall/deploy';
+import { statsVolume } from '@rollcall/deploy/internal';
 import { certificatesVolume } from '../docker/create-options.ts';
 import type { SwarmContext } from './context.ts';
 import { SETTINGS_KEY } from './engine/swarm-engine.ts';
@@ -92,6 +93,7 @@ export async function removeFromSwarm(keepsCertificates: boolean, context: Swarm
   const volumes = [
     await stateVolume(context),
     socketsVolume(name),
+    statsVolume(name),
     ...(keepsCertificates ? [] : [certificatesVolume(name)]),
   ];
   // The containers of port holders that a gateway has taken over still have the cluster's label.

@@ -4,6 +4,7 @@ import { extname, join } from 'node:path';
 import { http } from '@rollcall/handler';
 import type { Log } from '@rollcall/membership';
 import { RATES_PATH, type Rates } from '../requests/shared-rates.ts';
+import type { JsonPages } from '../stats/pages.ts';
 
 /** The content that HAProxy proxies from its statistics port. */
 export interface Pages {
@@ -11,6 +12,7 @@ export interface Pages {
   readonly state: () => unknown;
   /** The status of the app's monitor. It is served as JSON. */
   readonly monitor: () => Promise<unknown>;
+  readonly stats?: JsonPages;
   /** Metrics in the Prometheus text format. */
   readonly metrics: () => string;
   /** Request rates, which other balancers fetch. */
@@ -29,6 +31,10 @@ const FILES: Readonly<Record<string, string>> = {
   '/rollcall/services.js': 'services.js',
   '/rollcall/elements.js': 'elements.js',
   '/rollcall/filter.js': 'filter.js',
+  '/rollcall/app.js': 'app.js',
+  '/rollcall/history.js': 'history.js',
+  '/rollcall/uplot.js': 'uplot/dist/uPlot.iife.min.js',
+  '/rollcall/uplot.css': 'uplot/dist/uPlot.min.css',
   '/rollcall/view.js': 'view.js',
   '/rollcall/page.css': 'page.css',
 };
@@ -46,8 +52,10 @@ export class PageServer {
 
   private constructor(directory: string, pages: Pages) {
     this.#server = http.createServer((request, response) => {
-      const [path = '/'] = (request.url ?? '/').split('?', 1);
-      void respond(path.replace(/(.)\/$/, '$1'), response, directory, pages);
+      const [path = '/', query] = (request.url ?? '/').split('?');
+      respond(path.replace(/(.)\/$/, '$1'), new URLSearchParams(query), response, directory, pages).catch(
+        () => response.writeHead(500).end(),
+      );
     });
   }
 
@@ -75,6 +83,7 @@ export class PageServer {
 
 async function respond(
   path: string,
+  query: URLSearchParams,
   response: ServerResponse,
   directory: string,
   pages: Pages,
@@ -82,7 +91,8 @@ async function respond(
   response.setHeader('cache-control', 'no-store');
   response.setHeader('x-content-type-options', 'nosniff');
   response.setHeader('content-security-policy', POLICY);
-  const file = FILES[path];
+  const [file, stats] = [FILES[path], pages.stats?.get(path)];
+  if (stats) return end(response, 'application/json', JSON.stringify(await stats(query)));
   if (path === '/rollcall/state') return end(response, 'application/json', JSON.stringify(pages.state()));
   if (path === '/rollcall/monitor')
     return end(response, 'application/json', JSON.stringify(await pages.monitor()));

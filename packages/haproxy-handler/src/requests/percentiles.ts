@@ -20,6 +20,11 @@ export class Percentiles {
     for (const { largest, count } of other.#buckets.values()) this.add(largest, count);
   }
 
+  /** The arguments of `add` that reproduce it. */
+  pairs(): [value: number, count: number][] {
+    return [...this.#buckets.values()].map(({ largest, count }) => [largest, count]);
+  }
+
   /** Returns a percentile (0 to 100) by the nearest-rank method; undefined without values. */
   at(percent: number): number | undefined {
     const buckets = [...this.#buckets.values()].sort((one, other) => one.largest - other.largest);

@@ -21,6 +21,8 @@ const Fields = v.object({
   end: v.nullish(v.string(), '--'),
 });
 
+export const SWITCHING_PROTOCOLS = 101;
+
 /** A completed or aborted request. */
 export interface EndedRequest {
   readonly client: string;

@@ -1,7 +1,7 @@
 import { serviceOf } from '../server.ts';
 import { Histogram } from './histogram.ts';
 import { Percentiles } from './percentiles.ts';
-import type { EndedRequest } from './request-line.ts';
+import { type EndedRequest, SWITCHING_PROTOCOLS } from './request-line.ts';
 
 const DURATIONS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60];
 const SIZES = [100, 1_000, 10_000, 100_000, 1_000_000, 10_000_000, 100_000_000];
@@ -53,6 +53,7 @@ interface Step {
   readonly counts: Map<string, number>;
   /** Milliseconds. */
   readonly durations: Percentiles;
+  isTaken?: true;
 }
 
 interface Service {
@@ -87,7 +88,8 @@ export class RequestStatistics {
     for (const counts of [service.counts, step.counts]) counts.set(key, (counts.get(key) ?? 0) + 1);
     const durationMs = Math.max(0, ms);
     service.durations.add(durationMs / 1000);
-    step.durations.add(durationMs);
+    // The duration of a WebSocket is no latency.
+    step.durations.add(status === SWITCHING_PROTOCOLS ? 0 : durationMs);
     service.sizes.add(bytes);
     if (status < FIRST_FAILURE) return;
     const at = new Date(this.#now()).toISOString();
@@ -116,6 +118,18 @@ export class RequestStatistics {
         failures,
       };
     });
+  }
+
+  /** Returns each step once, after it has ended. @param isFinal includes the current one */
+  take(isFinal: boolean) {
+    return [...this.#services].flatMap(([service, { steps }]) =>
+      steps
+        .filter(({ at, isTaken }) => !isTaken && (isFinal || at !== this.#stepNow()))
+        .map((step) => {
+          step.isTaken = true;
+          return { service, errors: totals(step).failures, durations: step.durations.pairs() };
+        }),
+    );
   }
 
   #stepNow(): number {

@@ -446,3 +446,42 @@ it.each<[Omit<HostStatus, 'host'>, number]>([
   expect(app.pass(checks - 1, { nodes })).toEqual([]);
   expect(app.pass(1, { nodes })).toEqual(['firing certificate a.test']);
 });
+
+describe("the host's resources", () => {
+  const host = (check: number, busy: number, more = {}) => ({
+    host: {
+      ticks: 100 * check,
+      busyTicks: busy * check,
+      cores: 2,
+      memoryBytes: 100,
+      availableBytes: 50,
+      kills: 3,
+      ...more,
+    },
+  });
+
+  it('reports a new kill at once, and no earlier one', () => {
+    const timeline = new Timeline({});
+    expect(timeline.pass(3, host(0, 0))).toEqual([]);
+    expect(timeline.pass(1, host(0, 0, { kills: 4 }))).toEqual(['firing out-of-memory']);
+    expect(timeline.pass(HOUR, host(0, 0, { kills: 4 }))).toEqual(['resolved out-of-memory']);
+  });
+
+  it.each([
+    ['cpu', 100, {}],
+    ['memory', 0, { availableBytes: 2 }],
+  ])(
+    'reports lasting pressure on %s, and a slow database as overloaded instead of down',
+    (kind, busy, more) => {
+      const timeline = new Timeline({ services: [DB] });
+      expect(timeline.pass(MINUTE, (check) => ({ ...db('responding'), ...host(check, busy, more) }))).toEqual(
+        [],
+      );
+      expect(
+        timeline
+          .pass(20 * MINUTE, (check) => ({ ...db('running'), ...host(MINUTE + check, busy, more) }))
+          .sort(),
+      ).toEqual([`firing ${kind}`, 'firing overload db']);
+    },
+  );
+});

@@ -1,4 +1,5 @@
 /** Decides what an observation means. Nothing in this directory does I/O or reads a clock. */
+
 import type { Observation } from '../observe/observation.ts';
 import { containersOf, type NodeService } from '../protocol.ts';
 import { type State, withBackups } from '../state.ts';
@@ -10,6 +11,7 @@ import { judgeErrors } from './errors.ts';
 import { excused, type Findings, isFault } from './finding.ts';
 import { advance, type Notice, type Streaks } from './incidents.ts';
 import { classifyContainers, containerInstances, nodeInstances } from './instances.ts';
+import { asOverload, judgeResources } from './resources.ts';
 import { judgeRuns, judgeSilence, scheduleOf } from './runs.ts';
 import { judgeService, wantedCount } from './services.ts';
 
@@ -17,6 +19,7 @@ import { judgeService, wantedCount } from './services.ts';
 export interface Memory {
   readonly streaks: Streaks;
   readonly crashes: Crashes;
+  readonly host?: Observation['host'];
   /** By service: for how long nothing else has explained its errors. */
   readonly calmMs: ReadonlyMap<string, number>;
 }
@@ -47,11 +50,14 @@ export function judge(
   const watched = containersOf(expected).filter(({ id }) => unaffected.includes(id));
   const isQuietFor = (name: string) => isQuiet && !watched.some((each) => each.name === name);
   const crashes = nextCrashes(memory.crashes, expected, seen, isQuietFor);
-  const availability = judgeServices(state, check, crashes);
+  const resources = judgeResources(memory.host, seen.host);
+  const isStarved = resources.some(([, finding]) => isFault(finding));
+  const availability = judgeServices(state, check, crashes, isStarved);
   const entry = judgeBalancers(state, seen, crashes);
   const calmMs = nextCalm(memory.calmMs, state, availability, check);
   const findings: Findings = [
     ...judgeDisks(state, seen),
+    ...resources,
     ...availability,
     ...entry.map(([key, finding]) => [key, excused(finding, isQuiet)] as const),
     ...[...calmMs].map(([service, ms]) => [`errors:${service}`, judgeErrors(service, ms, seen)] as const),
@@ -59,10 +65,16 @@ export function judge(
     ...judgeCertificates(expected, seen),
   ];
   const { incidents, streaks, notices } = advance(state.incidents, memory.streaks, findings, seen.now);
-  return { state: { ...state, incidents }, memory: { streaks, crashes, calmMs }, notices };
+  return { state: { ...state, incidents }, memory: { streaks, crashes, calmMs, host: seen.host }, notices };
 }
 
-function judgeServices(state: State, { seen, isQuiet, unaffected }: Check, crashes: Crashes): Findings {
+/** @param isStarved the host is short of memory or CPU time */
+function judgeServices(
+  state: State,
+  { seen, isQuiet, unaffected }: Check,
+  crashes: Crashes,
+  isStarved: boolean,
+): Findings {
   const { expected } = state;
   const routed = seen.nodes.flatMap((node) => node.state?.services ?? []);
   const hasLostHost = expected.host !== undefined && !hasAllBalancers(expected, seen);
@@ -82,8 +94,13 @@ function judgeServices(state: State, { seen, isQuiet, unaffected }: Check, crash
     const isUnaffected =
       wanted.kind === 'container' && wanted.containers.every(({ id }) => unaffected.includes(id));
     const isExcused = isQuiet && !isUnaffected;
+    const isOnlySlow =
+      isStarved && wanted.kind === 'container' && instances.every((each) => each.state === 'failing');
     return [
-      [wholeKey, inMaintenance ? 'unknown' : excused(whole, isExcused)],
+      [
+        wholeKey,
+        inMaintenance ? 'unknown' : excused(isOnlySlow ? asOverload(service, whole) : whole, isExcused),
+      ],
       [partKey, inMaintenance ? 'unknown' : excused(part, isExcused || hasLostHost)],
     ];
   });

@@ -1,5 +1,5 @@
 /** What one check sees. Nodes and balancers may be older or newer than the monitor, so unknown keys are ignored. */
-import type { Disk, NodeReport } from '@rollcall/handler';
+import type { Disk, HostUsage, NodeReport } from '@rollcall/handler';
 import type { Tags } from '@rollcall/membership';
 import { scheduleStatus } from '@rollcall/schedule';
 import * as v from 'valibot';
@@ -66,4 +66,6 @@ export interface Observation {
   readonly containers: ReadonlyMap<string, SeenContainer>;
   /** The file systems of the monitor's volume and of its container. */
   readonly disks: readonly Disk[];
+  /** Absent if it is not monitored. */
+  readonly host?: HostUsage | undefined;
 }

@@ -1,12 +1,13 @@
-import type { Engine } from '@rollcall/deploy';
 import {
   CLUSTER_LABEL,
   type ContainerCreation,
   type ContainerHealth,
   type ContainerLife,
   type DesiredContainer,
+  type Engine,
   type EngineContainer,
   type ExecResult,
+  type FileForContainer,
   type GatewayRuntime,
   type LogOptions,
   type NetworkDefinition,
@@ -205,6 +206,10 @@ export class SwarmEngine extends DockerEngine {
     if (!template) return await super.creation(id);
     const own = await this.imageVariables(labelOf(template, IMAGE_LABEL) ?? '');
     return { hostname: task ? nodeName(task) : '', env: { ...own, ...variablesOf(template.ContainerSpec) } };
+  }
+
+  override async putFile(id: string, file: FileForContainer): Promise<void> {
+    await super.putFile(this.#containerId(id) ?? id, file);
   }
 
   override async health(id: string): Promise<ContainerHealth | undefined> {

@@ -8,6 +8,14 @@ const SVG = 'http://www.w3.org/2000/svg';
 
 export const number = new Intl.NumberFormat('en', { maximumFractionDigits: 1 });
 
+export const timeText = new Intl.DateTimeFormat('en', {
+  month: 'short',
+  day: 'numeric',
+  hour: 'numeric',
+  minute: '2-digit',
+  hourCycle: 'h23',
+}).format;
+
 export const counted = (count, noun) => `${number.format(count)} ${noun}${count === 1 ? '' : 's'}`;
 
 /** Creates an element. Children may be strings; `undefined` and `false` are skipped. */

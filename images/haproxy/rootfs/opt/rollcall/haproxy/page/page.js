@@ -1,7 +1,9 @@
 /** Polls the states of the balancer and the monitor, and renders the dashboard. */
 
+import { otherServices, othersTable } from './app.js';
 import { counted, list, note, row, shortened, table } from './elements.js';
 import { matches, matchesHost } from './filter.js';
+import { pollHistory, renderHistory } from './history.js';
 import { servicesTable } from './services.js';
 import { filter, onChange, setFilter } from './view.js';
 
@@ -76,8 +78,9 @@ function renderSection(id, all, matching, renderItems) {
 function render(state) {
   const { node, https } = state;
   const focused = document.activeElement?.id;
-  document.title = `${node} – Rollcall`;
-  select('#balancer').textContent = node;
+  document.title = `${app.name ?? node} – Rollcall`;
+  select('#app').textContent = app.name ?? 'Rollcall';
+  select('#balancer').textContent = app.release ? `release ${app.release}, ${node}` : node;
   select('#no-monitor').hidden = monitor !== null;
   select('#services').replaceChildren(servicesTable(state));
 
@@ -87,6 +90,14 @@ function render(state) {
     textContent: counted(problems.length, 'problem'),
   });
   renderSection('problems', problems, problems.filter(matches), list);
+
+  const others = otherServices(app);
+  renderSection(
+    'others',
+    others,
+    others.filter(({ service }) => matches(service)),
+    (shown) => othersTable(shown, app, monitor),
+  );
 
   const backups = monitor?.backups ?? [];
   const matching = backups.filter(({ service }) => matches(service));
@@ -117,6 +128,7 @@ let state;
 let stateText;
 /** Its status or `{ error }`; null if the cluster has no monitor. */
 let monitor;
+let app = { members: [] };
 
 async function poll() {
   try {
@@ -140,9 +152,10 @@ async function poll() {
 async function pollMonitor() {
   try {
     const status = await (await fetch('/rollcall/monitor')).json();
-    const before = JSON.stringify(monitor);
+    const before = JSON.stringify([monitor, app]);
+    app = await (await fetch('/rollcall/app')).json();
     monitor = status && { ...status, backups: status.backups?.map(withAge) };
-    if (state && JSON.stringify(monitor) !== before) render(state);
+    if (state && JSON.stringify([monitor, app]) !== before) render(state);
   } catch {
     // The other loop reports a balancer that does not respond.
   }
@@ -151,6 +164,10 @@ async function pollMonitor() {
 
 select('#filter').value = filter();
 select('#filter').addEventListener('input', ({ target }) => setFilter(target.value));
-onChange(() => state && render(state));
+onChange(() => {
+  if (state) render(state);
+  renderHistory();
+});
 poll();
 pollMonitor();
+pollHistory();
