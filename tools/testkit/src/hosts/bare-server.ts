@@ -11,6 +11,8 @@ RUN set -eu; apt-get update; apt-get install --yes --no-install-recommends sudo 
     echo 'deploy ALL=NOPASSWD: ALL' > /etc/sudoers.d/deploy
 # Docker's init script raises limits, which a container may not do.
 RUN echo 'ulimit() { :; }' > /usr/lib/lsb/init-functions.d/99-container
+# It would also mount further cgroup v1 hierarchies, after which no other engine on this kernel gets a container's metrics.
+RUN echo 'cgroup /sys/fs/cgroup cgroup noauto 0 0' >> /etc/fstab
 `;
 
 /** Debian with sshd and without Docker, and a user `deploy` who may use sudo. */
