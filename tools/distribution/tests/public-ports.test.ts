@@ -111,6 +111,16 @@ it('a server without IPv6 serves the route over IPv4, and other ports only to it
   expect(output).toContain('The host has no IPv6 address');
 });
 
+it('a dry run of a second app expects the same fallback, and plans to share the port', async () => {
+  const second = join(await stage.directory(), 'compose.yaml');
+  const web = { image: 'rollcall/haproxy', 'x-rollcall': { route: 'second.test', port: 80 } };
+  await writeFile(
+    second,
+    JSON.stringify({ name: 'second', 'x-rollcall': { host: host.address, bind: 'all' }, services: { web } }),
+  );
+  expect(await host.rollcall('deploy', '--file', second, '--dry-run')).toMatch(/gateway +shares 80/);
+});
+
 it('a server keeps the default route that a router has advertised', async () => {
   await addAddresses('server', [`${IPV6.server}/64`, 'fe80::1/64']);
   // The server drops the route if its neighbor does not identify itself as a router (RFC 4861, 7.2.5).

@@ -60,7 +60,11 @@ export function downtimes(services: readonly Service[], mounts: unknown): Downti
 function nodeEffect(service: Service, decisions: unknown): string {
   const { replicas = service['scale'], update_config: update } = mappingAt(service['deploy']);
   const { port, schedule } = mappingAt(service['x-rollcall']);
-  const written = service.mounts.find(({ source, isReadOnly }) => {
+  // The reason is a mount that may not be shareable.
+  const mounts = service.mounts.toSorted(
+    (a, b) => Number(FILES.test(a.target)) - Number(FILES.test(b.target)),
+  );
+  const written = mounts.find(({ source, isReadOnly }) => {
     const decision = mappingAt(decisions)[sourceKey(source)];
     return (
       !isReadOnly && !/^(config|development)$/.test(String(mappingAt(decision)[service.name] ?? decision))

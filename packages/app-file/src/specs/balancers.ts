@@ -16,6 +16,7 @@ import {
   type Spec,
   serverName,
   servesNames,
+  specInLabels,
   statsAddress,
   tcpPortsOf,
   UNRESOLVED,
@@ -47,7 +48,7 @@ const SERVER_DEFAULTS = { bind: '0.0.0.0', http: 80 };
 
 /**
  * Returns the app with the `bind` that its host supports. Finding that out takes a balancer's image, which a dry run
- * does not obtain for a new cluster.
+ * only has if the server already runs a balancer.
  *
  * @throws CliError `IMAGE_ABSENT`, `IMAGE_UNFIT`
  */
@@ -60,8 +61,13 @@ export async function withUsableBind(
   const { bind, 'balancer-image': image = DEFAULT_BALANCER_IMAGE } = app.cluster;
   if (bind !== DUAL_STACK || multiHostRules(app.cluster)) return app;
   const running = regularBalancers(cluster.containers).find(({ spec }) => spec && servesNames(spec.env));
-  if (!running && isDryRun) return app;
-  const imageId = running?.imageId ?? (await currentImage(image, cluster.engine, host));
+  const neighbor = cluster.all.find(({ labels }) => {
+    const spec = specInLabels(labels);
+    return spec?.published && servesNames(spec.env);
+  });
+  const imageId =
+    running?.imageId ?? (isDryRun ? neighbor?.imageId : await currentImage(image, cluster.engine, host));
+  if (imageId === undefined) return app;
   return {
     ...app,
     cluster: { ...app.cluster, bind: await usableBind(bind, imageId, cluster, host.progress) },
