@@ -7,7 +7,7 @@ export const SHOP = `${withPackages(['gunicorn', 'python3-django', 'python3-psyc
 RUN cd /usr/lib/python3/dist-packages/django && rm -r contrib conf/locale/[!e_]*
 ${withFile('/shop.py', CODE)} && mkdir -p /store/migrations && touch /store/migrations/__init__.py && chown -R 1000 /store
 ${only('/shop.py /store /usr/bin/python3* /usr/bin/gunicorn /usr/lib/python3* /usr/lib/*/libpq.so* /usr/sbin/ldconfig')}
-ENV PYTHONUNBUFFERED=1
+ENV PYTHONUNBUFFERED=1 USER=shop
 USER 1000
 EXPOSE 8000
 CMD ["gunicorn", "--bind", ":8000", "shop"]`;
