@@ -111,13 +111,15 @@ function asDate(text: string): Date | undefined {
   return date.getTime() > 0 ? date : undefined;
 }
 
+/** An engine that cannot read a container's cgroup reports none of this. */
 export function asUsage({
-  read,
+  read = '',
   cpu_stats: cpu,
-  memory_stats: { usage = 0, stats },
-}: Dockerode.ContainerStats) {
+  memory_stats: memory,
+}: Partial<Dockerode.ContainerStats>) {
+  const { usage = 0, stats } = memory ?? {};
   // These are the names in cgroup v1 and v2.
   const memoryBytes = Math.max(0, usage - (stats?.total_inactive_file ?? stats?.inactive_file ?? 0));
   const at = Date.parse(read);
-  return at > 0 ? { at, cpuMs: cpu.cpu_usage.total_usage / 1e6, memoryBytes } : undefined;
+  return cpu && at > 0 ? { at, cpuMs: cpu.cpu_usage.total_usage / 1e6, memoryBytes } : undefined;
 }
