@@ -41,7 +41,7 @@ export function parseSince(text: string, nowMs: number): string | undefined {
 
 /** Serf's banner, its routine lines, and members that come and go as planned. */
 const GOSSIP =
-  /^serf: (?!.*([Ee]rror|\[(ERR|WARN)))|^serf: .*Serf shutdown detected|^\{(?!.*"(failed|refused)").*"msg":"membership"\}/;
+  /^serf: (?!.*([Ee]rror|\[(ERR|WARN)))|^serf: .*Serf shutdown detected|^\{(?!.*"(failed"|refused":"(?!it has not announced))).*"msg":"membership"\}/;
 
 export function isSelected({ at, bytes }: StdoutLine, { until, grep, hidesGossip }: LogQuery): boolean {
   const text = String(bytes).replace(/\r?\n$/, '');
