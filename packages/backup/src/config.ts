@@ -12,6 +12,9 @@ export const REPOSITORY_DIRECTORY = '/rollcall/repository';
 /** The volumes of a rehearsal are mounted below this. */
 export const REHEARSAL_DIRECTORY = '/.rollcall-rehearsal';
 
+/** A connection to this port of a rehearsal's guard stays open for as long as the guard runs. */
+export const GUARD_PORT = 9;
+
 const text = v.pipe(v.string(), v.nonEmpty());
 /** restic splits tags at commas. */
 const name = v.pipe(v.string(), v.regex(/^[\w.-]+$/));

@@ -33,7 +33,7 @@ const write = (migrations: string[], variables = {}, others = {}) =>
   );
 const databases = async () =>
   Number(await server.shell('find /var/lib/docker/volumes -name shop.sqlite3 | wc -l'));
-const containers = () => server.shell('docker ps --all --quiet --filter label=rollcall.rehearsal');
+const containers = () => server.shell('docker ps --quiet --filter label=rollcall.rehearsal');
 
 async function beginSlowRehearsal(): Promise<void> {
   await write([SLOW]);
@@ -132,6 +132,9 @@ test('an interrupted command removes its network, and those of the earlier ones'
     'the networks to go',
     async () => !(await server.shell('docker network ls')).includes('rehearsal'),
   );
+  expect(
+    await server.shell('docker ps -aq -f label=rollcall.rehearsal; docker volume ls -q -f dangling=true'),
+  ).not.toMatch(/^[\da-f]+$/m);
 });
 
 test.each([

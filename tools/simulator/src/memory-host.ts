@@ -20,7 +20,7 @@ import { portOptions } from '../../../packages/drivers/src/docker/balancer-ports
 import type { Dataset, Files, HostState, MemoryContainer, SavedSnapshot } from './host-state.ts';
 import { backupProgram } from './memory-backup.ts';
 import { MemoryImages } from './memory-images.ts';
-import { emptyGuardedVolumes, resultAtEnd, sharedWith } from './memory-rehearsal.ts';
+import { isSweeper, resultAtEnd, sharedWith } from './memory-rehearsal.ts';
 import { wrongData } from './whole-data.ts';
 
 export type { MemoryContainer };
@@ -153,6 +153,11 @@ export class MemoryHost implements HostState {
       this.update(id, { state: 'running', startedAt: this.now, awaitsInput: true });
       return;
     }
+    if (isSweeper(container)) {
+      this.update(id, { state: 'running', startedAt: this.now });
+      this.#sweep();
+      return;
+    }
     let at = this.now;
     const actions = backupProgram(this, container)?.map((each) => {
       at += each.takesMs;
@@ -198,6 +203,7 @@ export class MemoryHost implements HostState {
     this.containers.delete(id);
     for (const each of this.all)
       if (isActive(each) && sharedWith(each, 'PidMode') === id) this.#exit(each.id, KILLED);
+    this.#sweep();
     for (const name of Object.values(container.runtimeVolumes ?? {})) this.removeVolume(name);
     if (startedAt !== undefined && !desired?.oneOff) return;
     const given = { ...desired?.spec.volumes, ...desired?.inheritedVolumes };
@@ -207,7 +213,6 @@ export class MemoryHost implements HostState {
   closeStdin(id: string): void {
     const container = this.find(id);
     if (!container?.awaitsInput) return;
-    emptyGuardedVolumes(this, container);
     this.outputs = { ...this.outputs, [id]: JSON.stringify({ result: resultAtEnd(container) }) };
     this.#exit(id, 0);
   }
@@ -233,9 +238,18 @@ export class MemoryHost implements HostState {
   /** Cuts the power, and boots again. */
   reboot(): void {
     const returning = this.all.filter(startsAtBoot);
-    for (const { id } of this.all.filter(isActive)) if (this.find(id)) this.#exit(id, POWER_CUT);
-    for (const { id } of this.all.filter(({ desired }) => desired?.oneOff?.attachment)) this.remove(id);
+    // Their anonymous volumes stay.
+    for (const { id, desired } of this.all) if (desired?.oneOff?.attachment) this.containers.delete(id);
+    for (const { id } of this.all.filter(isActive)) this.#exit(id, POWER_CUT);
     for (const { id } of returning) this.start(id);
+  }
+
+  #sweep(): void {
+    for (const each of this.all.filter(isSweeper).filter(isActive)) {
+      if (this.find(sharedWith(each, 'VolumesFrom') ?? '')) continue;
+      for (const { source } of each.mounts) this.volumes.set(source, {});
+      this.#exit(each.id, 0);
+    }
   }
 
   #act(id: string): void {

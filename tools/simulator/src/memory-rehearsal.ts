@@ -1,7 +1,7 @@
 /** The programs of a rehearsal, and what the engine does for the containers that share with its guard. */
 
 import { BACKUP_PROGRAM } from '@rollcall/deploy';
-import type { HostState, MemoryContainer } from './host-state.ts';
+import type { MemoryContainer } from './host-state.ts';
 
 const RESULTS: Record<string, object> = {
   guard: { summary: 'done' },
@@ -22,6 +22,4 @@ export function sharedWith(
   return /\w{64}/.exec(String(desired?.spec.extras?.hostConfig?.[field]))?.[0];
 }
 
-export function emptyGuardedVolumes(host: HostState, { desired, mounts }: MemoryContainer): void {
-  if (desired?.oneOff?.command[1] === 'guard') for (const { source } of mounts) host.volumes.set(source, {});
-}
+export const isSweeper = ({ desired }: MemoryContainer) => desired?.node.startsWith('sweeper-') ?? false;

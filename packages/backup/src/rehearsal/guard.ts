@@ -1,9 +1,9 @@
 /** The first process of a rehearsal. It owns the volumes and the PID namespace: see docs/internals/rehearsal.md. */
 
-import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { REHEARSAL_DIRECTORY } from '../config.ts';
+import { createServer } from 'node:net';
+import { GUARD_PORT, REHEARSAL_DIRECTORY } from '../config.ts';
 import { BackupError } from '../errors.ts';
 import { READY_NOTICE, type Result } from '../results.ts';
 import { megabytes, shortage } from '../space.ts';
@@ -13,7 +13,7 @@ const SILENCE_MS = 60_000;
 const WATCH_MS = 100;
 const MEMORY_RESERVE = 100e6;
 
-/** Runs until stdin closes or the server runs short, and then kills all other processes and empties the volumes. */
+/** Runs until stdin closes or the server runs short, and then kills all other processes. */
 export async function guard(
   needs: { disk: number; memory: number },
   stopping: AbortController,
@@ -21,6 +21,8 @@ export async function guard(
   const lack = (disk = 0, memory = 0) => shortage(`${REHEARSAL_DIRECTORY}/0`, disk) ?? memoryShortage(memory);
   const error = lack(needs.disk, needs.memory);
   if (error) throw error;
+  const server = createServer((client) => client.unref().on('error', () => client.destroy()));
+  await once(server.listen(GUARD_PORT).unref(), 'listening');
   const silence = setTimeout(
     () => stopping.abort(new BackupError('INTERRUPTED', 'the connection was lost')),
     SILENCE_MS,
@@ -41,8 +43,6 @@ export async function guard(
     clearTimeout(silence);
     clearInterval(watch);
     killOthers();
-    // A container that was created but never started keeps the engine from deleting the volumes.
-    spawnSync('find', [REHEARSAL_DIRECTORY, '-mindepth', '2', '-delete'], { stdio: 'ignore' });
   }
 }
 

@@ -1,12 +1,13 @@
 /** The network, volumes and containers of one rehearsal. See docs/internals/rehearsal.md. */
 
 import { randomBytes } from 'node:crypto';
-import { REHEARSAL_DIRECTORY } from '@rollcall/backup/internal';
+import { GUARD_PORT, REHEARSAL_DIRECTORY } from '@rollcall/backup/internal';
 import { createOneOff } from '../../execute/containers.ts';
 import type { StepContext } from '../../execute/step-context.ts';
 import type { DesiredContainer, OneOff, Spec } from '../../model/container.ts';
 import { CliError } from '../../model/errors.ts';
 import { CLUSTER_LABEL } from '../../model/labels.ts';
+import { HOLDER_LABEL } from '../../model/one-off.ts';
 import { BACKUP_IMAGE } from '../../model/own-images.ts';
 import type { DeployContext } from '../../state/context.ts';
 import { poll } from '../../support/async.ts';
@@ -108,6 +109,7 @@ export class Sandbox {
       );
       const work = async () => {
         await context.unlock();
+        await startSweeper(guard.id, network, imageId, context);
         const { mounts = [] } = (await engine.containers()).find(({ id }) => id === guard.id) ?? {};
         const volumes = paths.flatMap((path) => mounts.find((each) => each.path === path)?.source ?? []);
         if (volumes.length < paths.length)
@@ -205,11 +207,42 @@ const TOOLS: Spec = {
   extras: { securityOptions: ['label=disable'] },
 };
 
+/**
+ * Starts the container that empties the volumes once the guard is gone. At boot, the engine removes a `--rm` container
+ * without its volumes, so this one has a restart policy instead.
+ */
+async function startSweeper(
+  guard: string,
+  network: string,
+  imageId: string,
+  context: DeployContext,
+): Promise<void> {
+  const spec: Spec = {
+    ...TOOLS,
+    // Without a holder, it would be a job for which a deploy waits.
+    labels: { [REHEARSAL_LABEL]: network, [HOLDER_LABEL]: '' },
+    extras: {
+      ...TOOLS.extras,
+      networks: [{ network }],
+      dnsServers: ['127.0.0.1'],
+      hostConfig: { VolumesFrom: [guard] },
+    },
+  };
+  const script = `read < /dev/tcp/${guard.slice(0, 12)}/${GUARD_PORT}; find ${REHEARSAL_DIRECTORY} -mindepth 2 -delete`;
+  const oneOff = { command: ['bash', '-c', script] };
+  const id = await createOneOff(
+    { node: `sweeper-${network.slice(-8)}`, role: 'plain', spec, imageId, oneOff },
+    context,
+  );
+  await context.engine.setRestartPolicy(id, 'on-failure:3');
+  await context.engine.start(id);
+}
+
 export const guardPath = (volume: number) => `${REHEARSAL_DIRECTORY}/${volume}`;
 
 type Place = Pick<DeployContext, 'name' | 'engine' | 'clock'>;
 
-/** Removes the networks and unstarted containers of killed rehearsals. Call it under the cluster's lock. */
+/** Removes the networks, containers and empty volumes of killed rehearsals. Call it under the cluster's lock. */
 export async function removeAbandonedRehearsals(place: Place & Pick<DeployContext, 'all'>): Promise<void> {
   const guards = place.all.filter(({ labels, state }) => GUARD_LABEL in labels && state === 'running');
   for (const { name, labels } of await place.engine.networks()) {
