@@ -41,7 +41,7 @@ export async function observe(config: DataConfig, signal: AbortSignal): Promise<
   return { ...compareShapes(before, await read()), lock };
 }
 
-export function compareShapes(before: readonly Shape[], after: readonly Shape[]): Changes {
+function compareShapes(before: readonly Shape[], after: readonly Shape[]): Changes {
   const keyOf = ({ database, name }: Shape) => JSON.stringify([database, name]);
   const remaining = new Map(after.map((each) => [keyOf(each), each]));
   const hasSeveral = new Set(before.map(({ database }) => database)).size > 1;

@@ -19,7 +19,7 @@ import { withExistingRoles, withForcedDrop } from './postgres-script.ts';
 import { type Adaptations, adaptStatements, OMITTED } from './postgres-statements.ts';
 
 export const PSQL = ['psql', '--no-psqlrc', '--no-password', '--quiet', '-At', '--set=ON_ERROR_STOP=1'];
-export const hex = (name: string) => `encode(convert_to(${name}, 'UTF8'), 'hex')`;
+const hex = (name: string) => `encode(convert_to(${name}, 'UTF8'), 'hex')`;
 
 export const identifier = (name: string) => `"${name.replaceAll('"', '""')}"`;
 
