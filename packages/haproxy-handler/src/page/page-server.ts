@@ -44,7 +44,8 @@ const TYPES: Readonly<Record<string, string>> = {
   '.css': 'text/css; charset=utf-8',
 };
 /** Members supply some of the dashboard's text, so it may load and run only its own files. */
-const POLICY = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; base-uri 'none'";
+const POLICY =
+  "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src data:; base-uri 'none'";
 
 /** A read-only HTTP server behind HAProxy that serves the dashboard and the metrics. */
 export class PageServer {

@@ -54,7 +54,8 @@ export function fileName(at: number, part: string): string {
 
 /** NaN for any other file. */
 export function hourOf(name: string): number {
-  return Date.parse(`${/^[\d-]{10}T\d\d(?=\.)/.exec(name)}:00Z`);
+  const [hour] = /^[\d-]{10}T\d\d(?=\.)/.exec(name) ?? [];
+  return hour ? Date.parse(`${hour}:00Z`) : Number.NaN;
 }
 
 export const floorTo = (at: number, stepMs: number) => at - (at % stepMs);

@@ -99,14 +99,15 @@ export function historyOf(samples: readonly Sample[], period: Period): AppHistor
     }));
   };
   const paths = new PathTotals();
-  for (const each of samples.flatMap((sample) => sample.paths)) paths.add(each);
+  for (const each of samples.flatMap((sample) => sample.paths))
+    paths.add({ ...each, service: nameOf(each.service) });
   return {
     ...period,
     services: rows(
       ({ services }) => services,
       ({ service }) => service,
     ).map(({ service, series }) => ({
-      service,
+      service: nameOf(service),
       requests: series(({ durations }) => durations.reduce((sum, [, count]) => sum + count, 0), 0),
       errors: series(({ errors }) => errors, 0),
       medianMs: series(percentile(50)),
@@ -138,6 +139,9 @@ export function historyOf(samples: readonly Sample[], period: Period): AppHistor
     ),
   };
 }
+
+/** HAProxy logs a dash if it has chosen no service for a request. */
+const nameOf = (service: string) => (service === '-' ? '(no service)' : service);
 
 const percentile =
   (percent: number) =>

@@ -52,8 +52,9 @@ it('keeps the counts when two balancers compact at once, and deletes them after 
   await one.compact(later);
   expect(await requests(later, START + 2 * HOUR_MS)).toEqual([120, 60]);
   expect(await readdir(directory)).toHaveLength(2);
+  await appendFile(join(directory, 'app.json'), '{}');
   await one.compact(START + 31 * 24 * HOUR_MS);
-  expect(await readdir(directory)).toEqual([]);
+  expect(await readdir(directory)).toEqual(['app.json']);
 });
 
 it('bounds the file of a large app, without losing a minute', async () => {
