@@ -87,7 +87,7 @@ export function historyText(app: string, history: AppHistory): string {
     nodes.toSorted((a, b) => peak(b[key]) - peak(a[key])).slice(0, NODES_MAX);
   const series = [
     ...services.flatMap(({ service, requests, errors, p95Ms }) => [
-      count(service || 'no route', 'requests', requests),
+      count(service, 'requests', requests),
       count('', 'errors', errors),
       gauge('', 'p95', p95Ms, ' ms'),
     ]),

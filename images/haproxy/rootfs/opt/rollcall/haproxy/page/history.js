@@ -19,7 +19,7 @@ const peak = ({ values }) => Math.max(0, ...values);
 function drawReleases({ ctx, bbox, valToPos }, color) {
   ctx.save();
   Object.assign(ctx, { fillStyle: color, textAlign: 'right', textBaseline: 'top' });
-  let lastX = 0;
+  let lastX = bbox.left;
   for (const { at, release } of history.events.filter((each) => each.release)) {
     const x = valToPos(at, 'x', true);
     ctx.fillRect(x, bbox.top, 1, bbox.height);
@@ -71,7 +71,7 @@ function plot(figure, all) {
 function chartLines({ services, nodes, hosts, stepMs }) {
   const lines = (rows, key) =>
     rows.map(({ service, node, [key]: values }) => ({
-      label: [service || 'no route', node ?? []].flat().join(' '),
+      label: [service, node ?? []].flat().join(' '),
       values,
     }));
   const step = stepMs % HOUR_MS ? `${stepMs / 60_000} min` : `${stepMs / HOUR_MS} h`;
