@@ -182,6 +182,15 @@ describe('logs', () => {
     expect(lines).toHaveLength(6);
   });
 
+  it('fill the tail after many routine lines', async () => {
+    const script = "{ echo marker; yes 'serf: [INFO] routine' | head -n 2000; } > /proc/1/fd/2";
+    await cluster.succeed('exec', 'ha', '--', 'sh', '-c', script);
+    await until('the lines', () => cluster.succeed('logs', 'ha', '--gossip', '--tail', 'all'), {
+      accept: (log) => log.split('[INFO] routine').length > 2000,
+    });
+    expect(await cluster.succeed('logs', 'ha')).toContain('marker\n');
+  });
+
   it('continue with -f until Ctrl-C', async () => {
     const terminal = cluster.start('logs', '-f', '--tail', '1');
     await until('the node to be followed', () => /^s1 \| /m.test(terminal.text));

@@ -29,8 +29,9 @@ import { defineCommand } from './command.ts';
 import { openCluster } from './open-cluster.ts';
 
 const DEFAULT_TAIL = 100;
-/** The engine's tail also counts the lines that are hidden. */
-const GOSSIP_LINES = 200;
+/** It covers a node's routine lines, so that one request is usually enough. */
+const TAIL_MARGIN = 200;
+const TAIL_GROWTH = 8;
 const COLORS: readonly Color[] = ['cyan', 'green', 'magenta', 'yellow', 'blue'];
 
 const options = {
@@ -97,7 +98,7 @@ export const logs = defineCommand({
       grep,
       timestamps,
     } = values;
-    const query = { name, since, until, grep, tail, app, hidesGossip: !app && !values.gossip };
+    const query = { name, since, until, grep, tail, app, hidesRoutine: !app && !values.gossip };
     const all = [...allContainers(found), ...leavingContainers(found)];
     // A node comes before a service with the same name.
     const named = name === undefined ? undefined : nodeNamed(all, name);
@@ -176,18 +177,21 @@ async function showAll(view: View, { engine }: Cluster, { stdout, signal }: Host
     for await (const text of engine.logs(container.id, { ...options, signal, timestamps: true }))
       yield { name: displayName(container), ...timedLine(text) };
   }
-  const count = tail === 'all' || view.until || view.grep ? 'all' : tail + GOSSIP_LINES;
-  const existing = await Promise.all(
-    containers.map(async (container) => {
-      const lines: NamedLine[] = [];
-      let after = since;
-      for await (const line of read(container, { follow: false, since, tail: count })) {
-        if (line.at > after) after = line.at;
-        if (isSelected(line, view)) lines.push(line);
-      }
+  /** The engine's tail also counts hidden lines, so it grows until enough lines remain. */
+  async function readTail(container: FoundContainer, count: View['tail']) {
+    const lines: NamedLine[] = [];
+    let [after, received] = [since, 0];
+    for await (const line of read(container, { follow: false, since, tail: count })) {
+      received++;
+      if (line.at > after) after = line.at;
+      if (isSelected(line, view)) lines.push(line);
+    }
+    if (count === 'all' || tail === 'all' || received < count || lines.length >= tail)
       return { container, after, lines: tailOf(lines, tail) };
-    }),
-  );
+    return await readTail(container, count * TAIL_GROWTH);
+  }
+  const count = tail === 'all' || view.until || view.grep ? 'all' : tail + TAIL_MARGIN;
+  const existing = await Promise.all(containers.map((container) => readTail(container, count)));
   for (const line of [...earlier, ...existing.flatMap(({ lines }) => lines)].sort(byTime)) print(line);
   await Promise.all(
     (follow ? existing : []).map(async ({ container, after }) => {

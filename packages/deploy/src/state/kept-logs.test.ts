@@ -95,6 +95,13 @@ it.each([{ tail: 1 }, { since: time(4) }, { name: 's2', tail: 1 }])(
   },
 );
 
+it('does not count hidden lines toward the tail', async () => {
+  const { keep, show } = setUp();
+  await keep('s1', 1, ['a', 'b']);
+  await keep('s2', 2, ['serf: ==> Starting Serf agent...', 'c']);
+  expect(await show({ tail: 2, hidesRoutine: true })).toEqual(['b', 'c']);
+});
+
 it('distinguishes an unknown name from a log without matching lines', async () => {
   const { keep, show } = setUp();
   await keep('ha', 1, ['request'], { role: 'balancer', service: undefined });

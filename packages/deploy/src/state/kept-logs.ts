@@ -11,6 +11,7 @@ import { CLUSTER_LABEL } from '../model/labels.ts';
 import { Names } from '../model/names.ts';
 import type { Progress } from '../support/progress.ts';
 import type { Cluster } from './cluster.ts';
+import { isRoutine } from './routine-lines.ts';
 
 /** These limit each log, which travels to the CLI and back during a deploy. */
 const MAX_LINES = 5_000;
@@ -32,6 +33,7 @@ const keptLog = v.object({
   to: v.string(),
   lines: v.number(),
   appLines: v.number(),
+  routineLines: v.optional(v.number()),
 });
 /** Each line is its time, whether the app wrote it, and its bytes as Latin-1, which preserves any encoding. */
 const logFile = v.object({ id: v.string(), lines: v.array(v.tuple([v.string(), v.boolean(), v.string()])) });
@@ -122,7 +124,11 @@ async function save(
   for (const { id, node, service, spec, lines } of logs) {
     const file = new Names(index.map((each) => each.file)).take('log');
     const times = { from: lines[0]?.at ?? '', to: lines.at(-1)?.at ?? '' };
-    const counts = { lines: lines.length, appLines: lines.filter(({ isApp }) => isApp).length };
+    const counts = {
+      lines: lines.length,
+      appLines: lines.filter(({ isApp }) => isApp).length,
+      routineLines: lines.filter(({ bytes }) => isRoutine(String(bytes))).length,
+    };
     const log = { file, id, node, service, release: spec?.release, ...times, ...counts };
     const next = retained([...index.filter((each) => each.id !== id), log]);
     for (const expired of index.filter((each) => !next.includes(each)))

@@ -1,14 +1,15 @@
 import { expect, it } from 'vitest';
 import { isSelected } from './log-query.ts';
 
-const isShown = (text: string, hidesGossip: boolean) =>
+const isShown = (text: string, hidesRoutine: boolean) =>
   isSelected(
     { at: '', bytes: Buffer.from(`${text}\n`) },
-    { name: undefined, since: '', tail: 'all', app: false, hidesGossip },
+    { name: undefined, since: '', tail: 'all', app: false, hidesRoutine },
   );
 
 it.each([
   '{"level":"info","node":"s1","others":1,"msg":"joined the cluster"}',
+  '{"level":"info","node":"s1","agent":"127.0.0.1:7373","msg":"waiting for the Serf agent"}',
   'haproxy: [NOTICE]   (63) : New worker (372) forked',
   'haproxy: [WARNING]  (342) : Proxy rollcall:names stopped (cumulated conns: FE: 0, BE: 0).',
   'haproxy: [WARNING]  (63) : Former worker (342) exited with code 0 (Exit)',

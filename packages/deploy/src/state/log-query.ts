@@ -2,6 +2,7 @@
 import type { StdoutLine } from '../engine/engine.ts';
 import type { Cluster } from './cluster.ts';
 import { byTime, type KeptLog, readKeptLogs } from './kept-logs.ts';
+import { isRoutine } from './routine-lines.ts';
 
 const UNIT_SECONDS = [86_400, 3_600, 60, 1];
 const DURATION = /^(?=.)(?:([\d.]+)d)?(?:([\d.]+)h)?(?:([\d.]+)m)?(?:([\d.]+)s)?$/;
@@ -15,7 +16,7 @@ export interface LogQuery {
   /** The same for the first time that is left out. */
   readonly until?: string | undefined;
   readonly grep?: RegExp | undefined;
-  readonly hidesGossip?: boolean;
+  readonly hidesRoutine?: boolean;
   /** It counts the selected lines. */
   readonly tail: number | 'all';
   /** Selects only the app's output. */
@@ -39,24 +40,9 @@ export function parseSince(text: string, nowMs: number): string | undefined {
   return Number.isNaN(ms) ? undefined : `${new Date(Math.max(0, ms)).toISOString().slice(0, -5)}.000000000Z`;
 }
 
-const ROUTINE = [
-  // Serf's banner and its routine lines.
-  /^serf: (?!.*([Ee]rror|\[(ERR|WARN)))|^serf: .*Serf shutdown detected/,
-  // Members that come and go as planned.
-  /^\{(?!.*"(failed"|refused":"(?!it has not announced))).*"msg":"membership"\}/,
-  /^\{"level":"info".*"msg":"(connected to the Serf agent|joined the cluster)"\}/,
-  // They can cause a reload, which the handler logs in one line.
-  /^haproxy: \[NOTICE\] +\(\d+\) : (Reloading HAProxy|New worker|haproxy version is|path to executable)/,
-  /^haproxy: \[WARNING\] +\(\d+\) : (Proxy \S+ stopped \(|Former worker \S+ exited with code 0 )/,
-];
-
-export function isSelected({ at, bytes }: StdoutLine, { until, grep, hidesGossip }: LogQuery): boolean {
+export function isSelected({ at, bytes }: StdoutLine, { until, grep, hidesRoutine }: LogQuery): boolean {
   const text = String(bytes).replace(/\r?\n$/, '');
-  return (
-    !(until && at >= until) &&
-    !(hidesGossip && ROUTINE.some((each) => each.test(text))) &&
-    (grep?.test(text) ?? true)
-  );
+  return !(until && at >= until) && !(hidesRoutine && isRoutine(text)) && (grep?.test(text) ?? true);
 }
 
 export function tailOf<Line>(lines: readonly Line[], tail: LogQuery['tail']): Line[] {
@@ -93,9 +79,10 @@ export async function earlierLogs(
 function mayContribute(
   log: KeptLog,
   ofService: readonly KeptLog[],
-  { since, until, grep, tail, app }: LogQuery,
+  { since, until, grep, tail, app, hidesRoutine }: LogQuery,
 ): boolean {
-  const count = ({ lines, appLines }: KeptLog) => (app ? appLines : lines);
+  const count = ({ lines, appLines, routineLines = 0 }: KeptLog) =>
+    app ? appLines : lines - (hidesRoutine ? routineLines : 0);
   const later = ofService.filter(({ from }) => from > log.to).reduce((sum, each) => sum + count(each), 0);
   return log.to >= since && count(log) > 0 && (Boolean(until || grep) || tail === 'all' || later < tail);
 }
