@@ -1,10 +1,16 @@
-import { fileName, HISTORY_PATH, STATS_DIRECTORY } from '@rollcall/haproxy-handler/internal';
+import {
+  fileName,
+  floorTo,
+  HISTORY_PATH,
+  HOUR_MS,
+  MINUTE_MS,
+  STATS_DIRECTORY,
+  STATS_PORT,
+} from '@rollcall/haproxy-handler/internal';
 import { type Balancer, type Cluster, request, until } from '@rollcall/testkit';
 import { LoadGenerator } from '../peers/load.ts';
 import { totalUsageDuring, usageDuring } from '../usage.ts';
 
-const MINUTE_MS = 60_000;
-const HOUR_MS = 60 * MINUTE_MS;
 const HOURS = 30 * 24;
 const CRAWLERS = 16;
 const WORKLOAD = { name: 'small', protocol: 'http', path: '/small' } as const;
@@ -71,7 +77,7 @@ export class RecordedApp {
     const lines = (await shell('cat *.jsonl')).split('\n').filter(Boolean);
     const samples = lines.sort((a, b) => b.length - a.length).map((line) => JSON.parse(line));
     const largest = samples.filter(({ at }) => at === samples[0].at);
-    const thisHour = Math.floor(Date.now() / HOUR_MS) * HOUR_MS;
+    const thisHour = floorTo(Date.now(), HOUR_MS);
     const files = Array.from({ length: HOURS }, (_, index) => {
       const hour = thisHour - (index + 1) * HOUR_MS;
       const minutes = Array.from({ length: 60 }, (_, minute) =>
@@ -95,7 +101,7 @@ export class RecordedApp {
   async readMonth(): Promise<number> {
     const from = performance.now();
     const { status } = await request(
-      `http://127.0.0.1:${this.#balancer.container.port(1936)}${HISTORY_PATH}?since=1`,
+      `http://127.0.0.1:${this.#balancer.container.port(STATS_PORT)}${HISTORY_PATH}?since=1`,
     );
     if (status !== 200) throw new Error(`the history has the status ${status}`);
     return performance.now() - from;
