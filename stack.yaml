@@ -34,6 +34,7 @@ services:
       - target: 80
         published: ${PUBLISH_HTTP:-8080}
         mode: host
+    volumes: ["stats:/var/lib/rollcall-stats"]
     deploy:
       mode: global
       # The alias must resolve to the containers' addresses, not to a virtual IP.
@@ -61,3 +62,7 @@ services:
 networks:
   default:
     driver: overlay
+
+volumes:
+  # The dashboard's history.
+  stats:
