@@ -139,10 +139,13 @@ function compare({ name, override, options = '', expected, underCompose }: Scena
   });
 
   test('init changes nothing for Compose', async () => {
-    // `docker compose up` ignores `update_config`, for which the model gains empty mappings.
+    // `docker compose up` ignores `update_config`, for which the model gains empty mappings in `deploy`.
     const model = async () =>
       JSON.parse(await app.run(`${compose} config --format json`), (key, value) =>
-        /^(x-|update_config$)/.test(key) || JSON.stringify(value) === '{}' ? undefined : value,
+        /^(x-|update_config$)/.test(key) ||
+        (/^(deploy|resources|placement)$/.test(key) && JSON.stringify(value) === '{}')
+          ? undefined
+          : value,
       );
     const before = await model();
     await app.run(`rollcall init ${options}`);
