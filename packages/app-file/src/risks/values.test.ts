@@ -7,7 +7,13 @@ type Env = Record<string, string>;
 /** The last of the environments is being deployed. `secret` in one is the content of a secret. */
 function risks(
   all: Env[],
-  { current = all.length - 1, envFiles = ['.env.production'], text = '', volume = '/app' } = {},
+  {
+    current = all.length - 1,
+    envFiles = ['.env.production'],
+    text = '',
+    volume = '/app',
+    settings = {},
+  } = {},
 ) {
   const specs = all.map(({ secret: _, ...env }, index) => ({
     service: 'web',
@@ -15,6 +21,7 @@ function risks(
     env,
     volumes: { [volume]: 'data' },
     secrets: { token: `${index}` },
+    ...settings,
   }));
   const contents = all.map(({ secret = 'same' }) => Buffer.from(secret));
   const releases = specs.map((spec, index) => ({
@@ -80,4 +87,16 @@ it("marks a database's new password, but neither its client's nor a move to a se
   expect(risks(inFile('new'), { volume })).toEqual([`ALTER USER "shop" PASSWORD 'NEW';`]);
   expect(risks(inFile('old\n'), { volume })).toEqual([]);
   expect(risks(inFile('new'))).toEqual([]);
+});
+
+it.each([
+  [{ image: 'postgres:17' }, 1],
+  [{ image: 'postgres:17', command: ['postgres', '-c', 'jit=off'] }, 1],
+  [{ image: 'postgres:17', command: ['pg_dump'] }, 0],
+  [{ image: 'postgres:17', tmpfs: { '/var/lib/postgresql/data': '' } }, 0],
+  [{ image: 'redis:8' }, 0],
+])('without a named volume, a new password for %j has %i marks', (settings, count) => {
+  expect(risks([{ POSTGRES_PASSWORD: 'old' }, { POSTGRES_PASSWORD: 'new' }], { settings })).toHaveLength(
+    count,
+  );
 });
