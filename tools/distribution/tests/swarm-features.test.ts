@@ -23,6 +23,18 @@ const UPLOADS = `services:
 volumes: { uploads: {} }
 `;
 
+/** It has no health check, and responds with 503 to its first requests. */
+const BOOTING = `services:
+  web:
+    build: { dockerfile: tools.Dockerfile }
+    scale: 2
+    command:
+      - /opt/rollcall/bin/node
+      - -e
+      - "let left = \${BOOT_REQUESTS}; http.createServer((_, r) => r.writeHead(left-- > 0 ? 503 : 200).end()).listen(3000)"
+    x-rollcall: { route: /, port: 3000 }
+`;
+
 let stage: Stage;
 let machines: SwarmMachines;
 let manager: Machine;
@@ -142,4 +154,21 @@ test('the history covers both hosts, also after their balancers were replaced', 
     /web +requests .* 40\d in total.*\nserver +CPU.*\nhost of .*runs release 1/s,
   );
   expect((await app.succeed('stats')).match(/ web +[\d.]+% +\d+ MiB/g)).toHaveLength(2);
+}, 1_500_000);
+
+test('on a Swarm, no client sees an app without a health check boot', async () => {
+  const app = await openApp(BOOTING);
+  await app.set({ BOOT_REQUESTS: '0' });
+  await app.succeed('deploy --watch 0');
+  await app.set({ BOOT_REQUESTS: '100' });
+  let isDeploying = true;
+  const deploying = app.run('deploy --watch 1').finally(() => (isDeploying = false));
+  const statuses = new Set();
+  while (isDeploying) {
+    for (const { url } of machines.all) statuses.add((await request(url)).status);
+    await pause(20);
+  }
+  expect(await deploying).toMatch(/replace +web.*exit 0\n$/s);
+  expect([...statuses]).toEqual([200]);
+  expect(await app.succeed('deploy --dry-run')).not.toContain('replace');
 }, 1_500_000);
