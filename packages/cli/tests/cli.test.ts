@@ -2,7 +2,7 @@ import { Stage, threeFreePorts, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { DockerEngine } from '../../drivers/src/docker/docker-engine.ts';
 import { ClusterUnderTest, imageWith, lostDuring } from './cluster-under-test.ts';
-import { run } from './terminal.ts';
+import { run, succeed } from './terminal.ts';
 
 /** The tests build on each other: each starts from the state that the previous one left. */
 let stage: Stage;
@@ -184,7 +184,7 @@ describe('logs', () => {
 
   it('fill the tail after many routine lines', async () => {
     const script = "{ echo marker; yes 'serf: [INFO] routine' | head -n 2000; } > /proc/1/fd/2";
-    await cluster.succeed('exec', 'ha', '--', 'sh', '-c', script);
+    await succeed('exec', 'ha', '--cluster', cluster.name, '--', 'sh', '-c', script);
     await until('the lines', () => cluster.succeed('logs', 'ha', '--gossip', '--tail', 'all'), {
       accept: (log) => log.split('[INFO] routine').length > 2000,
     });
