@@ -11,6 +11,8 @@ import { script, send, startAll, startScripted, untilRouted } from './scripted/s
 
 const NGINX = 'srv=nginx:loop';
 const BUFFERS = '/var/cache/rollcall';
+/** The soft limit is Docker 29's. The hard one is less than nginx would like. */
+const OPEN_FILES = { soft: 1_024, hard: 16_384 };
 const files = { '/app/server.mjs': readFileSync(new URL('buffering/app.js', import.meta.url)) };
 
 let cluster: Cluster;
@@ -53,7 +55,11 @@ beforeAll(async () => {
     ROLLCALL_HTTPS: 'on',
     ROLLCALL_HTTPS_HOSTS: 'localhost',
   };
-  ha = await cluster.balancer('ha', { env, tmpfs: { [BUFFERS]: 'mode=1777,size=200m' } });
+  ha = await cluster.balancer('ha', {
+    env,
+    tmpfs: { [BUFFERS]: 'mode=1777,size=200m' },
+    ulimits: { nofile: OPEN_FILES },
+  });
   [plain] = await Promise.all([
     startGunicorn('plain', 'plain', 'off'),
     startAll(cluster, ha, { direct: { route: 'direct.test', files } }),
@@ -130,6 +136,18 @@ describe('with buffering', () => {
       60e6,
       60e6,
     ]);
+  });
+
+  it('900 slow uploads complete, although they need more open files than the soft limit', async () => {
+    const uploads = Array.from({ length: 900 }, () => stalledUpload(ha, 'shop.test/', 100_000));
+    await untilStreams(ha, NGINX, 900);
+    expect(new Set(await Promise.all(uploads.map((complete) => complete())))).toEqual(new Set(['100000']));
+  });
+
+  it.each(['haproxy', 'handler', 'serf'])('%s raises its soft limit of open files too', async (service) => {
+    const pid = service === 'haproxy' ? await workerOf(ha) : await ha.pidOf(service);
+    const { stdout } = await ha.container.exec(['cat', `/proc/${pid}/limits`]);
+    expect(Number(/open files +(\d+)/.exec(stdout)?.[1])).toBeGreaterThan(OPEN_FILES.hard * 0.9);
   });
 
   it.each([

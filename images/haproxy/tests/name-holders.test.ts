@@ -162,3 +162,19 @@ it('the balancer is replaced without a lost call', async () => {
   });
   expect(outcomes).toEqual(['api2']);
 });
+
+it("a holder passes on more sockets than Docker 29's soft limit of open files allows", async () => {
+  const takes = Array.from({ length: 600 }, (_, at) => `# take PORT_${at} ${2000 + at} /tmp/holder\n`);
+  const holder = await cluster.stage.run({
+    image: 'rollcall/haproxy',
+    entrypoint: ['/opt/rollcall/bin/hold-port', '--name', '/tmp/holder'],
+    healthCheck: 'never',
+    ulimits: { nofile: { soft: 1_024, hard: 4_096 } },
+    files: {
+      '/last.cfg': `${takes.join('')}.if defined(PORT_599_IPV4)\n.notice "has the last port"\n.endif\n`,
+    },
+  });
+  await until('the holder', async () => (await holder.exec(['test', '-S', '/tmp/holder'])).exitCode === 0);
+  const { stderr } = await holder.exec(['/opt/rollcall/libexec/haproxy', '-c', '-f', '/last.cfg']);
+  expect(stderr).toContain('has the last port');
+});

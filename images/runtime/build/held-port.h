@@ -3,6 +3,7 @@
 #define HELD_PORT_H
 
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/time.h>
 #include <sys/un.h>
@@ -26,6 +27,12 @@ static inline void prepare_message(struct listeners_message *message, int listen
                                     .msg_iovlen = 1,
                                     .msg_control = message->control,
                                     .msg_controllen = CMSG_SPACE(listeners * sizeof(int))};
+}
+
+/* Each port takes three descriptors on both sides, and the soft limit is 1,024 on Docker 29. */
+static inline void raise_open_files_limit(void) {
+  struct rlimit files;
+  if (getrlimit(RLIMIT_NOFILE, &files) == 0) setrlimit(RLIMIT_NOFILE, &(struct rlimit){files.rlim_max, files.rlim_max});
 }
 
 static inline void set_handover_timeout(int connection) {

@@ -20,7 +20,6 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sysexits.h>
 #include <time.h>
@@ -217,8 +216,7 @@ int main(int argc, char **argv) {
   if (!is_name && argc != 3) errx(EX_USAGE, "usage: hold-port PORT SOCKET, or hold-port --name SOCKET [PORT...]");
   /* PID 1 ignores the signals that it does not handle. */
   signal(SIGTERM, stop);
-  struct rlimit files;
-  if (getrlimit(RLIMIT_NOFILE, &files) == 0) setrlimit(RLIMIT_NOFILE, &(struct rlimit){files.rlim_max, files.rlim_max});
+  raise_open_files_limit();
   if (!is_name) open_argument(argv[1]);
   for (int i = 3; i < argc; i++) open_argument(argv[i]);
   serve(argv[2], is_name);

@@ -66,6 +66,7 @@ static void take_listed(const char *configuration) {
 }
 
 int main(int argc, char **argv) {
+  raise_open_files_limit();
   release_exported();
   unlock_outdated();
   /* Once the worker runs, the master executes itself again, only to wait. */

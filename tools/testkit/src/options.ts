@@ -39,8 +39,8 @@ export interface ContainerOptions {
    * it omits CAP_SYS_RESOURCE, which a host that is itself a container often lacks.
    */
   readonly privileged?: boolean;
-  /** Maps a name such as `nofile` to the value of both its soft and hard limit. */
-  readonly ulimits?: Readonly<Record<string, number>>;
+  /** Maps a name such as `nofile` to the value of both its soft and hard limit, or to each. */
+  readonly ulimits?: Readonly<Record<string, number | { readonly soft: number; readonly hard: number }>>;
   readonly labels?: Readonly<Record<string, string>>;
   /** How often the image's health check runs. Default: the image's interval. */
   readonly healthCheck?: { readonly everySeconds: number } | 'never';
@@ -94,8 +94,8 @@ export function createOptions(
       ...(options.privileged && PRIVILEGED),
       Ulimits: Object.entries(options.ulimits ?? {}).map(([Name, limit]) => ({
         Name,
-        Soft: limit,
-        Hard: limit,
+        Soft: typeof limit === 'number' ? limit : limit.soft,
+        Hard: typeof limit === 'number' ? limit : limit.hard,
       })),
       ...(options.attachable && { LogConfig: { Type: 'none', Config: {} } }),
       ...(network !== undefined && { NetworkMode: network }),

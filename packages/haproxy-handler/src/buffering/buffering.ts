@@ -4,6 +4,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { type Context, type DrainBudget, steadyNow } from '@rollcall/handler';
 import { OneAtATime } from '@rollcall/membership';
 import type { Haproxy } from '../haproxy/haproxy.ts';
+import { openFilesLimit } from '../haproxy/start-problems.ts';
 import { BUFFER_DIRECTORY, BUFFERING_MARK, NGINX_CONFIGURATION } from '../paths.ts';
 import type { Routing } from '../routes/routing.ts';
 import { type DiskState, diskState } from './disk.ts';
@@ -111,7 +112,8 @@ export class Buffering {
 
   async #start(): Promise<void> {
     const { services, headerBytes } = this.#options;
-    await writeFile(NGINX_CONFIGURATION, nginxConfiguration(headerBytes, process.getuid?.()));
+    const configuration = nginxConfiguration(headerBytes, process.getuid?.(), await openFilesLimit());
+    await writeFile(NGINX_CONFIGURATION, configuration);
     this.#mayRun = true;
     await writeFile(BUFFERING_MARK, '');
     await services.up('nginx');

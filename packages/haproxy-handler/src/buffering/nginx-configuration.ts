@@ -6,21 +6,31 @@ const MODULES = ['client_body', 'proxy', 'fastcgi', 'scgi', 'uwsgi'];
 const REPLACED_HEADERS = ['Date', 'Server', 'X-Pad', 'X-Accel-Buffering'];
 const COMMAND_HEADERS = ['X-Accel-Redirect', 'X-Accel-Expires', 'X-Accel-Limit-Rate', 'X-Accel-Charset'];
 
+/** A request takes two, and each backend of the second hop admits 1,000 requests. */
+const CONNECTIONS = 10_240;
+/** Each connection may have a temporary file. */
+const OPEN_FILES = 2 * CONNECTIONS;
+
 /**
  * Configures nginx to do nothing but buffer. HAProxy is on both sides of it, and handles routes, timeouts and retries.
  *
  * @param headerBytes the most that HAProxy can send as the headers of one message
+ * @param openFilesMax the hard limit. If nginx requests more, it keeps the soft limit, which is 1,024 on Docker 29.
  */
-export function nginxConfiguration(headerBytes: number, uid: number | undefined): string {
+export function nginxConfiguration(
+  headerBytes: number,
+  uid: number | undefined,
+  openFilesMax: number,
+): string {
   return `daemon off;
 ${uid === 0 ? 'user root;' : ''}
 pid ${NGINX_PID_FILE};
 # HAProxy logs failed requests.
 error_log stderr crit;
+worker_rlimit_nofile ${Math.min(OPEN_FILES, openFilesMax)};
 
 events {
-  # A request takes two, and each backend of the second hop admits 1,000 requests.
-  worker_connections 10240;
+  worker_connections ${CONNECTIONS};
 }
 
 http {

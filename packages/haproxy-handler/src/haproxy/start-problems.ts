@@ -13,17 +13,18 @@ const LEAST_AUTOMATIC_MAXCONN = 100;
 /** The built-in template's pipes use 512 file descriptors. Below this limit, connections need them. */
 const OPEN_FILES_FOR_SPLICING = 4_096;
 
-async function openFilesLimit(limits: string): Promise<number> {
+/** The hard limit, to which a process may raise its own. */
+export async function openFilesLimit(limits = LIMITS_FILE): Promise<number> {
   return Number(/^Max open files +\S+ +(\d+)/m.exec(await readFile(limits, 'utf8'))?.[1] ?? Infinity);
 }
 
 export async function canSplice(): Promise<boolean> {
-  return (await openFilesLimit(LIMITS_FILE)) >= OPEN_FILES_FOR_SPLICING;
+  return (await openFilesLimit()) >= OPEN_FILES_FOR_SPLICING;
 }
 
 /** The `maxconn` that fits a very low limit of open files; 0 if HAProxy can choose one. */
 export async function maxConnections(): Promise<number> {
-  const limit = Math.max(await openFilesLimit(LIMITS_FILE), OPEN_FILES_MIN);
+  const limit = Math.max(await openFilesLimit(), OPEN_FILES_MIN);
   const fitting = Math.floor((limit - OWN_FILES) / 2);
   return fitting < LEAST_AUTOMATIC_MAXCONN ? fitting : 0;
 }
