@@ -133,7 +133,7 @@ async function start(identity: Identity): Promise<void> {
   const pool = await claimPool(identity, routes);
   await installNetwork(identity, pool);
   await mkdir(identity.runDirectory, { recursive: true, mode: 0o711 });
-  const config = daemonConfig(identity, pool, await mtuOf(defaultInterface(routes)));
+  const config = daemonConfig(identity, pool, await mtuOf(defaultInterface(routes)), await openFilesLimit());
   await writeFile(identity.configFile, `${JSON.stringify(config, undefined, 2)}\n`);
   await writeFile(identity.containerdConfigFile, containerdConfig(identity));
   const reason = await launch(identity);
@@ -146,6 +146,11 @@ async function start(identity: Identity): Promise<void> {
       `${lines.map((line) => `  ${line}`).join('\n')}\n` +
       'Fix the reported problem, or start an engine yourself and set DOCKER_HOST.',
   );
+}
+
+async function openFilesLimit(): Promise<number> {
+  const limits = await readFile('/proc/self/limits', 'utf8');
+  return Number(/^Max open files +\S+ +(\d+)/m.exec(limits)?.[1] ?? Infinity);
 }
 
 /** Starts both daemons in the background. @returns the reason for a failure; undefined on success */

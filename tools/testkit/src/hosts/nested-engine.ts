@@ -36,8 +36,9 @@ if test -e cgroup.controllers; then
 fi`;
 const START = `${ALLOW_CGROUPS}
 if test -d /prepared && test -z "$(ls /var/lib/docker)"; then cp -a /prepared/. /var/lib/docker; fi
-# As in the private engine: less CPU time for garbage collection.
-GOGC=\${GOGC:-400} exec dockerd --log-level warn --host unix:///var/run/docker.sock --host tcp://0.0.0.0:${ENGINE_PORT} --tls=false`;
+# As in the private engine: less CPU time for garbage collection, and Docker 29's soft limit of open files.
+GOGC=\${GOGC:-400} exec dockerd --log-level warn --default-ulimit nofile=1024:$(ulimit -Hn) \\
+  --host unix:///var/run/docker.sock --host tcp://0.0.0.0:${ENGINE_PORT} --tls=false`;
 
 export interface NestedEngineOptions extends Omit<ContainerOptions, 'cmd' | 'privileged' | 'tmpfs'> {
   /** A script that runs before the engine starts. */
