@@ -108,6 +108,24 @@ test("a download brings back all databases, after a script in PowerShell's encod
   expect(await psql('queue', 'TABLE jobs')).toBe('job\n');
 });
 
+test('a dump whose text or binary values PowerShell has decoded changes nothing', async () => {
+  await mysql(
+    'CREATE DATABASE ids; CREATE TABLE ids.users AS SELECT UNHEX(MD5(seq)) AS id FROM ids.seq_1_to_9',
+  );
+  await run(`${inside('my')} mariadb-dump -uroot -proot-secret ids > ids.sql`);
+  await mysql('DROP DATABASE ids');
+  const redirected = async (service: string, file: string) => {
+    await run(`sed 's/$/\\r/' ${file} | iconv -f cp437 -t utf-16 > redirected.sql`);
+    return await restore(`${service} --from-file redirected.sql`);
+  };
+  expect(await redirected('db', 'plain.sql')).toMatch(
+    /code page 437.*"├¡" instead of "í".*pg_dump --file.*nothing was changed.*exit 1\n$/s,
+  );
+  expect(await psql('shop', 'TABLE notes')).toBe('old\n');
+  expect(await redirected('my', 'ids.sql')).toMatch(/binary values were saved as text.*exit 1\n$/s);
+  expect(await restore('my --from-file ids.sql --check')).toMatch(SUCCESS);
+});
+
 test('a mysqldump with another name and definer loads, and so does its download', async () => {
   await mysql(
     "CREATE DATABASE legacy; USE legacy; CREATE USER admin; GRANT ALL ON legacy.* TO admin; CREATE TABLE notes AS SELECT 'moved' AS text; CREATE DEFINER=admin VIEW recent AS SELECT * FROM notes",

@@ -25,34 +25,59 @@ const COMPRESSIONS = {
   zstd: '\x28\xb5\x2f\xfd',
   '7z': '7z\xbc\xaf',
 };
-const MARKS = { 'utf-16le': '\xff\xfe', 'utf-16be': '\xfe\xff' };
+/** Without a byte-order mark, the first characters are assumed to be ASCII. */
+const UTF_16 = { 'utf-16le': /^(\xff\xfe|([^\0]\0){4})/, 'utf-16be': /^(\xfe\xff|(\0[^\0]){4})/ };
+
+/** The signs that a program on Windows has saved a script. No dump program writes the first two. */
+export type Saving = 'UTF-16' | 'UTF-8 with a BOM' | 'CRLF';
+
+export interface DecodedFile {
+  readonly format: Format;
+  readonly content: Bytes;
+  readonly saving?: Saving;
+}
+
+export const DUMP_AGAIN =
+  "Dump it again with the program's own option for the output, such as `pg_dump --file` or `mysqldump --result-file`, or redirect it in cmd.exe or WSL";
 
 export const truncated = (reason: string) =>
   new BackupError('BAD_FILE', `it is truncated or damaged: ${reason}`);
 
 /** Removes any layers of gzip. A script comes without a BOM, as UTF-8 if it was UTF-16, and with LF. */
-export async function decodeFile(input: Bytes): Promise<{ format: Format; content: Bytes }> {
+export async function decodeFile(input: Bytes): Promise<DecodedFile> {
   const { head, rest } = await peek(input);
   const start = head.toString('latin1', 0, HEAD_BYTES);
   const content = prefixed(head, rest);
-  const marked = (marks: object) => Object.entries(marks).find(([, mark]) => start.startsWith(mark))?.[0];
   if (start === '') throw new BackupError('BAD_FILE', 'it is empty');
   if (start.startsWith('\x1f\x8b')) return await decodeFile(gunzipped(content));
   if (/^(PGDMP|toc\.dat\0)/.test(start)) return { format: 'archive', content };
   if (start.startsWith('SQLite format 3\0')) return { format: 'sqlite', content };
   if (start.startsWith('ustar', 257)) return { format: 'tar', content };
-  if (start.startsWith('\xef\xbb\xbf')) return await decodeFile(prefixed(head.subarray(3), rest));
-  const [encoding, compression] = [marked(MARKS), marked(COMPRESSIONS)];
-  if (encoding) {
-    const decoded = await decodeFile(asUtf8(content, encoding));
-    if (decoded.format === 'sql') return decoded;
-    throw truncated("it is binary, but was saved as UTF-16, as by PowerShell's `>`");
-  }
+  if (start.startsWith('\xef\xbb\xbf'))
+    return await decodeSaved(prefixed(head.subarray(3), rest), 'UTF-8 with a BOM');
+  const encoding = Object.entries(UTF_16).find(([, pattern]) => pattern.test(start))?.[0];
+  if (encoding) return await decodeSaved(asUtf8(content, encoding), 'UTF-16');
+  const compression = Object.entries(COMPRESSIONS).find(([, mark]) => start.startsWith(mark))?.[0];
   if (compression)
     throw new BackupError('BAD_FILE', `it is compressed with ${compression}. Unpack it, or use gzip`);
   const hasCrlf = /^[^\n]*\r\n/.test(start);
   const withLf = (line: string) => (line.endsWith('\r\n') ? `${line.slice(0, -2)}\n` : line);
-  return { format: 'sql', content: hasCrlf ? rewriteLines(content, withLf) : content };
+  return {
+    format: 'sql',
+    content,
+    ...(hasCrlf && { content: rewriteLines(content, withLf), saving: 'CRLF' }),
+  };
+}
+
+async function decodeSaved(text: Bytes, saving: Saving): Promise<DecodedFile> {
+  const { head, rest } = await peek(text);
+  const { format, content } = await decodeFile(prefixed(head, rest));
+  // Only the first byte of gzip's signature survives.
+  if (format === 'sql' && head[0] !== 0x1f) return { format, content, saving };
+  throw new BackupError(
+    'BAD_FILE',
+    `it is binary, but was saved as ${saving}, as by PowerShell's \`>\`, which has damaged it. ${DUMP_AGAIN}`,
+  );
 }
 
 async function peek(input: Bytes): Promise<{ head: Buffer; rest: Bytes }> {
@@ -76,6 +101,12 @@ export async function* gunzipped(input: Bytes): Bytes {
 }
 
 async function* asUtf8(input: Bytes, encoding: string): Bytes {
-  const decoder = new TextDecoder(encoding);
-  for await (const chunk of input) yield Buffer.from(decoder.decode(chunk, { stream: true }));
+  const decoder = new TextDecoder(encoding, { fatal: true });
+  try {
+    for await (const chunk of input) yield Buffer.from(decoder.decode(chunk, { stream: true }));
+    decoder.decode();
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    throw code === 'ERR_ENCODING_INVALID_ENCODED_DATA' ? truncated('it is not valid UTF-16') : error;
+  }
 }

@@ -65,14 +65,14 @@ export async function receiveDump(
   { input, directory, into, signal }: Upload,
   isDown: boolean,
 ): Promise<Result<'receive'>> {
-  const { format, content } = await decodeFile(input);
+  const { format, content, saving } = await decodeFile(input);
   const isArchive = format === 'archive' && live instanceof Postgres;
   if (format !== 'sql' && !isArchive)
     throw new BackupError('BAD_FILE', `it is ${FORMATS[format]}, which this database cannot load`);
   if (!isDown) await live.connect(0);
   const existing = isDown ? [] : await live.databases();
   const used = [...new Set((isDown ? [] : await live.tables()).map(({ database }) => database))];
-  const survey = new ScriptSurvey(live instanceof Postgres ? 'postgres' : 'mysql');
+  const survey = new ScriptSurvey(live instanceof Postgres ? 'postgres' : 'mysql', saving);
   await pipeline(isArchive ? content : survey.read(content), createWriteStream(join(directory, FILES.dump)), {
     signal,
   });

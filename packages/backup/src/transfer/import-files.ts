@@ -39,7 +39,7 @@ export async function receiveFiles(
       'BAD_FILE',
       `--into must be a path in an existing directory of these volumes: ${mounts.join(', ')}`,
     );
-  const { format, content } = await decodeFile(input);
+  const { format, content, saving } = await decodeFile(input);
   if (format === 'archive')
     throw new BackupError('BAD_FILE', `it is ${FORMATS.archive}, but this service is not PostgreSQL`);
   const work = join(directory, '.rollcall-upload');
@@ -61,7 +61,7 @@ export async function receiveFiles(
       warnings: [],
     };
   }
-  const survey = new ScriptSurvey('sqlite');
+  const survey = new ScriptSurvey('sqlite', saving);
   if (format === 'sql')
     await run(
       [...SQLITE, '-safe', '-cmd', '.dbconfig defensive off', '-cmd', 'PRAGMA synchronous = OFF', work],

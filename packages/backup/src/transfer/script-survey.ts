@@ -1,10 +1,11 @@
-/** Finds out which databases an SQL script fills, and whether it is complete. */
+/** Finds out which databases an SQL script fills, and whether it is complete and intact. */
 
 import { BackupError } from '../errors.ts';
 import { rewriteLines } from '../sources/dump-lines.ts';
 import { SYSTEM_DATABASES } from '../sources/mysql.ts';
 import { startsRows } from '../sources/postgres-statements.ts';
-import { truncated } from './file-format.ts';
+import { type Saving, truncated } from './file-format.ts';
+import { TextCheck } from './text-check.ts';
 
 export const DIALECTS = { postgres: 'PostgreSQL', mysql: 'MySQL or MariaDB', sqlite: 'SQLite' };
 
@@ -35,23 +36,27 @@ export class ScriptSurvey {
   readonly databases = new Set<string>();
   readonly warnings: string[] = [];
   readonly #dialect: Dialect;
+  readonly #text: TextCheck;
   #database = '';
   #end: RegExp | undefined;
   #hasEnded = false;
   #isInRows = false;
   #last = '';
 
-  constructor(dialect: Dialect) {
+  constructor(dialect: Dialect, saving?: Saving) {
     this.#dialect = dialect;
+    this.#text = new TextCheck(dialect === 'mysql', saving);
   }
 
   /** Passes the script on. @throws BackupError `BAD_FILE` */
   async *read(script: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
     yield* rewriteLines(script, (line) => {
+      this.#text.note(line, this.#isInRows);
       if (this.#isInRows) this.#isInRows = line !== '\\.\n';
       else this.#note(line);
       return line;
     });
+    this.#text.finish();
     if (this.#end && !this.#hasEnded) throw truncated('it lacks the last lines of a dump');
     if (this.databases.size === 0)
       throw new BackupError('BAD_FILE', 'it creates no table, so it is no complete dump');

@@ -33,6 +33,7 @@ const SAVINGS = [
   (script: string) => gzipSync(`\uFEFF${script}`),
   (script: string) => Buffer.from(`\uFEFF${script.replaceAll('\n', '\r\n')}`, 'utf16le'),
   (script: string) => Buffer.from(`\uFEFF${script}`, 'utf16le').swap16(),
+  (script: string) => Buffer.from(script, 'utf16le'),
 ];
 
 it('reads a dump however it was saved', async () => {
@@ -42,8 +43,8 @@ it('reads a dump however it was saved', async () => {
       fc.constantFrom(...SAVINGS),
       fc.integer({ min: 1, max: 99 }),
       async (lines, save, size) => {
-        const survey = new ScriptSurvey('postgres');
-        const { content } = await decodeFile(chunks(save(dump(lines)), size));
+        const { content, saving } = await decodeFile(chunks(save(dump(lines)), size));
+        const survey = new ScriptSurvey('postgres', saving);
         expect([await text(survey.read(content)), [...survey.databases], survey.warnings]).toEqual([
           dump(lines),
           [''],
