@@ -8,6 +8,7 @@ export { ensureHelper, portHolder, removeHelpers } from './execute/helpers.ts';
 export { readRestoreTests, recordRestores } from './features/backups/records.ts';
 export { dataAccess, exportData } from './features/backups/transfer.ts';
 export { gatewayProblems } from './features/gateway/problems.ts';
+export { missingProblems, rejectMissingService } from './features/outcome/down-services.ts';
 export { derivePreviewName } from './features/previews/name.ts';
 export { isRecoveryUnfinished } from './features/recovery/recovery.ts';
 export { mayMigrate, rehearse } from './features/rehearsal/rehearse.ts';

@@ -184,11 +184,13 @@ export const SCENARIOS = {
     line: 'upgrade',
     async resume(server) {
       const services = appContainers(server.host).map(serviceOf);
-      await server.succeed('upgrade');
+      const { code } = await server.run({ line: 'upgrade' });
+      if (code !== (services.includes('store') ? 'done' : 'NODE_DOWN'))
+        throw server.error(`16: the repeated upgrade has ended with ${code}`);
       // Only the file can bring back a service whose containers were all pruned.
       if (!services.includes('store') || !services.includes('monitor')) {
-        if (!server.transcript.includes('but has no container') && !(await suggestions(server)))
-          throw server.error('16: a service is gone, but neither upgrade nor ps reports it');
+        if (!(await suggestions(server)))
+          throw server.error('16: a service is gone, but ps does not report it');
         await server.succeed('deploy');
       }
       await requireServing(server, '16: an upgrade can be repeated', LIVE);

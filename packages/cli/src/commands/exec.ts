@@ -1,4 +1,5 @@
 import { findRunningTarget, requireAnyNodes } from '@rollcall/deploy';
+import { rejectMissingService } from '@rollcall/deploy/internal';
 import { clusterOptions, target } from '../options/common-options.ts';
 import { required } from '../options/options.ts';
 import { attachOptions, printPlace, runAttached } from './attach.ts';
@@ -25,6 +26,7 @@ export const exec = defineCommand({
   async run(values, host) {
     const orchestrator = await openCluster(values, host);
     const found = await requireAnyNodes(await orchestrator.read());
+    await rejectMissingService(found, values.target);
     const container = findRunningTarget(found, values.target, await orchestrator.hosts?.primary());
     printPlace(container.node, found, host);
     await runAttached(values, host, (options) => orchestrator.exec(container, options));

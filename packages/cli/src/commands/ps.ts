@@ -5,7 +5,13 @@ import {
   joinText,
   withAlerts,
 } from '@rollcall/deploy';
-import { plainMemoryProblems, readRestarts, readRestoreTests, withRestarts } from '@rollcall/deploy/internal';
+import {
+  missingProblems,
+  plainMemoryProblems,
+  readRestarts,
+  readRestoreTests,
+  withRestarts,
+} from '@rollcall/deploy/internal';
 import { upgradeWarnings } from '@rollcall/drivers';
 import { clusterOptions, json } from '../options/common-options.ts';
 import { overviewText } from '../output/overview-text.ts';
@@ -35,18 +41,19 @@ export const ps = defineCommand({
     const { stdout, stderr, progress } = host;
     const orchestrator = await openCluster(values, host);
     const found = await orchestrator.read();
-    const [observed, monitor, restoreTests, restarts, kills, ...warnings] = await Promise.all([
+    const [observed, monitor, restoreTests, restarts, kills, missing, ...warnings] = await Promise.all([
       orchestrator.status(found),
       askMonitor({}, found, host.clock),
       readRestoreTests(found),
       readRestarts(found),
       plainMemoryProblems(found),
+      missingProblems(found),
       clientAddressWarnings(found),
       upgradeWarnings(found, host),
     ]);
     const overview = {
       ...withAlerts(
-        withRestarts({ ...observed, problems: [...observed.problems, ...kills] }, restarts),
+        withRestarts({ ...observed, problems: [...missing, ...observed.problems, ...kills] }, restarts),
         monitor,
         found,
       ),
@@ -54,7 +61,7 @@ export const ps = defineCommand({
     };
     const { machines, ...report } = overview;
     if (asJson) host.printJson({ ...report, swarm: machines });
-    else if (overview.nodes.length > 0)
+    else if (overview.nodes.length + missing.length > 0)
       host.print(overviewText(overview, new Date(), createPaint(stdout), found.engine.host));
     else
       stderr.write(

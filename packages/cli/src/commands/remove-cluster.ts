@@ -22,6 +22,7 @@ import {
   type ServiceKey,
   type Teardown,
 } from '@rollcall/deploy';
+import { missingProblems } from '@rollcall/deploy/internal';
 import { certificatesVolume } from '@rollcall/drivers';
 import { type ChangeOptions, change } from './change.ts';
 import type { CommandHost } from './command.ts';
@@ -54,6 +55,8 @@ export async function removeCluster(
   const plain = plainContainers(found).flatMap((each) => each.service ?? []);
   const routed =
     service === undefined ? [] : (await readOverview(found)).services.map((each) => each.service);
+  const missing =
+    service === undefined ? [] : (await missingProblems(found, history)).map(({ node }) => node);
   const backups = runningBackups(found).filter(({ spec }) => spec.backup.service === service);
   const obsolete: ServiceKey[] =
     service === undefined
@@ -67,7 +70,7 @@ export async function removeCluster(
     if (!(await change({ driver, cluster: found, desired: { obsolete, teardown }, ...guard }, values, host)))
       return;
     if (service === undefined) host.stdout.write(`${name} is down\n`);
-    else reportService(service, [...routed, ...plain], found, host);
+    else reportService(service, [...new Set([...routed, ...plain, ...missing])], found, host);
   } finally {
     reportVolumes(settled, name, host);
   }

@@ -1,4 +1,5 @@
 import { isScalable, requireBalancer, requireCluster } from '@rollcall/deploy';
+import { rejectMissingService } from '@rollcall/deploy/internal';
 import { restartingDependents, selectTargets } from '../desired/restart-targets.ts';
 import { clusterOptions, dryRun, rolloutOptions, target, yes } from '../options/common-options.ts';
 import { change } from './change.ts';
@@ -31,10 +32,14 @@ export const restart = defineCommand({
     const strategy = { atATime: values['at-a-time'], order: values.order };
     const driver = await openCluster(values, host);
     const found = await requireCluster(await driver.read());
+    if (values.target !== undefined) await rejectMissingService(found, values.target);
     const targets = selectTargets(found, values.target);
     if (targets.some(isScalable)) requireBalancer(found);
     const dependents = await restartingDependents(found, values.target);
-    const desired = { restart: { containers: targets, dependents, strategy } };
+    const desired = {
+      restart: { containers: targets, dependents, strategy },
+      coversApp: values.target === undefined,
+    };
     if (!(await change({ driver, cluster: found, desired }, values, host))) return;
     host.stdout.write(`${values.target ?? found.name} was restarted\n`);
   },

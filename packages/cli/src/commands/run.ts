@@ -1,4 +1,5 @@
 import { findRunTemplate, requireCluster } from '@rollcall/deploy';
+import { rejectMissingService } from '@rollcall/deploy/internal';
 import { clusterOptions, target } from '../options/common-options.ts';
 import { required } from '../options/options.ts';
 import { attachOptions, printPlace, runAttached } from './attach.ts';
@@ -26,6 +27,7 @@ export const run = defineCommand({
   async run(values, host) {
     const orchestrator = await openCluster(values, host);
     const found = await requireCluster(await orchestrator.read());
+    await rejectMissingService(found, values.service);
     const template = findRunTemplate(found, values.service);
     printPlace(`a new ${values.service} container`, found, host);
     await runAttached(values, host, (options) => orchestrator.run(template, options, found));

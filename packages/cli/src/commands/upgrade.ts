@@ -1,15 +1,4 @@
-import {
-  CliError,
-  type Cluster,
-  containersOf,
-  History,
-  msg,
-  type Progress,
-  requireCluster,
-  serviceContainers,
-  suggest,
-  withUnmanagedNodes,
-} from '@rollcall/deploy';
+import { CliError, msg, requireCluster, withUnmanagedNodes } from '@rollcall/deploy';
 import { notUpgraded, type OtherBuild, otherBuilds, otherBuildsText, VERSION } from '@rollcall/drivers';
 import { upgradedCluster } from '../desired/upgraded.ts';
 import { clusterOptions, dryRun, rolloutOptions, yes } from '../options/common-options.ts';
@@ -52,7 +41,6 @@ export const upgrade = defineCommand({
     if (!applied) return;
 
     const now = await driver.read();
-    await warnOfMissingServices(now, host.progress);
     const remaining = await notUpgraded(await otherBuilds(await withUnmanagedNodes(now), host), now.engine);
     const notes = remaining.map(({ text }) => text);
     const incomplete = `${found.name} is not fully upgraded to Rollcall ${VERSION}`;
@@ -65,25 +53,6 @@ export const upgrade = defineCommand({
     if (notes.length > 0) host.print(msg`\n${list('Not upgraded', notes, paint)}`);
   },
 });
-
-/** An interrupted stop-first replacement leaves only stopped containers, which a prune removes. */
-async function warnOfMissingServices(cluster: Cluster, progress: Progress): Promise<void> {
-  const { services = [] } = (await History.read(cluster)).current ?? {};
-  for (const each of services) {
-    if (
-      each.count === 0 ||
-      each.role !== 'backend' ||
-      containersOf(each, serviceContainers(cluster)).length > 0
-    )
-      continue;
-    const command = each.spec.isFromFile
-      ? suggest('deploy')
-      : suggest(`up --service ${each.service} --image ${each.spec.image}`);
-    progress.warn(
-      msg`${each.service} is part of the current release, but has no container. Unless you have removed it, run ${command}.`,
-    );
-  }
-}
 
 /** @throws CliError `IMAGE_UNFIT` */
 function rejectDowngrade(others: readonly OtherBuild[]): void {

@@ -69,6 +69,7 @@ export async function upgradedCluster(
   const areKnown = specs.length === found.length;
   const sidecars = containers.filter((each) => each.spec?.app && isLive(each));
   return {
+    coversApp: true,
     ...(areKnown && { balancers: await unchanged(balancers, engine, host) }),
     workloads: (await Promise.all(services)).flat(),
     sidecars: await unchanged(sidecars, engine, host),

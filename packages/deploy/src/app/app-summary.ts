@@ -2,6 +2,7 @@
 import { DEFAULT_ROUTE, INTERNAL_ROUTE, tcpPortOf } from '@rollcall/membership';
 import type { Engine } from '../engine/engine.ts';
 import { readHostTables } from '../execute/gateway/read.ts';
+import { missingProblems } from '../features/outcome/down-services.ts';
 import { clusterKind, type PreviewRecord, readPreviews } from '../features/previews/records.ts';
 import type { EngineContainer } from '../model/engine-container.ts';
 import { CliError } from '../model/errors.ts';
@@ -79,7 +80,10 @@ async function readState(driver: Driver, previews: readonly PreviewRecord[]) {
   return {
     hosts: [...new Set(routes.map((route) => route.split('/')[0] || DEFAULT_ROUTE))],
     release: history.current?.number ?? null,
-    health: healthOf(overview),
+    health: healthOf({
+      ...overview,
+      problems: [...overview.problems, ...(await missingProblems(cluster, history))],
+    }),
     preview: record ? previewLine(record) : null,
   };
 }

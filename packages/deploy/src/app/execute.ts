@@ -3,6 +3,7 @@
 import { runSteps } from '../execute/run-steps.ts';
 import { Journal, type StepContext } from '../execute/step-context.ts';
 import { Watch } from '../execute/watch.ts';
+import { requireServices, withDownServices } from '../features/outcome/require-services.ts';
 import { Interruption, isRecoverable } from '../model/errors.ts';
 import type { Failure } from '../plan/desired.ts';
 import { type DriverContext, imageResolver } from '../plan/driver.ts';
@@ -27,6 +28,7 @@ export async function execute(plan: CheckedPlan, context: DriverContext): Promis
       if (step.release === 'begin') isOpen = true;
     }
   } catch (error) {
+    if (desired.coversApp && isRecoverable(error)) throw await withDownServices(error, context);
     if (!isOpen || !isRecoverable(error) || !desired.record?.recover) throw error;
     const apply: Failure['apply'] = async (fallback, cluster) => {
       // The release has served before, and there is nothing better to fall back to.
@@ -36,6 +38,7 @@ export async function execute(plan: CheckedPlan, context: DriverContext): Promis
     };
     throw await desired.record.recover({ error, changes, progress: context.progress, apply });
   }
+  await requireServices(desired, context);
   if (journal.leaving.size > 0) await awaitLeaving(stepContext);
 }
 

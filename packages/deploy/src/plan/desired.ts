@@ -36,6 +36,8 @@ export interface DesiredApp {
    * Otherwise, all workloads start together with the balancers.
    */
   readonly whole?: 'deploy' | 'rollback';
+  /** The command reports on the whole app, so it fails if any service is down afterwards. */
+  readonly coversApp?: boolean;
   /** One service gets another image. As in a whole deploy, a database is backed up first. */
   readonly deploysImage?: true;
   /** Neither takes a backup nor waits for one. */

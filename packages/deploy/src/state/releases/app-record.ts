@@ -26,6 +26,8 @@ const appRecord = v.object({
   envFiles: v.optional(v.array(v.string())),
   /** The volumes that `rollcall down` has kept, until their services are deployed again. */
   left: v.optional(serviceData),
+  /** The services of the release that have finished, or that a command has removed or scaled to zero. */
+  idle: v.optional(v.array(v.string())),
   /** Set until a recovery has become a release: the volumes and host paths that it may have filled only in part. */
   recovering: v.optional(v.array(v.string())),
 });
