@@ -1,6 +1,7 @@
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { Engine } from '../../engine/engine.ts';
 import { foundContainer, plainContainer } from '../../model/test-containers.ts';
+import type { Cluster } from '../../state/cluster.ts';
 import { planRestoration } from './restore.ts';
 
 it('returns to a stopped database whose successor with another image never started', async () => {
@@ -68,4 +69,76 @@ it.each([
     { name: 'rollcall', engine, containers, all: [] },
   );
   expect(notes).toEqual(warns ? [expect.stringContaining('db returns without backups')] : []);
+});
+
+describe('a plain container with a volume', () => {
+  const mount = (source: string, path = `/${source}`) => ({
+    type: 'volume' as const,
+    source,
+    path,
+    isWritable: true,
+  });
+  const media = mount('media');
+  const engine = {
+    imageContent: async () => undefined,
+    imageId: async () => 'id',
+    finishedImage: async () => undefined,
+  } as unknown as Engine;
+
+  /** Returns from version 2 of an image to version 1. @returns what happens to `other` */
+  async function outcome({
+    image = 'app',
+    mounts = [media],
+    web = {},
+    isDependency = false,
+    isNew = false,
+    neighbors = [] as Cluster['all'],
+  }) {
+    const volumesOf = (list: typeof mounts) =>
+      Object.fromEntries(list.map(({ source, path }) => [path, `${source}:${path}`]));
+    const released = (service: string, role: 'plain' | 'backend', more: object) => ({
+      service,
+      role,
+      count: 1,
+      image: `kept-${image}`,
+      spec: { service, image: `${image}:1`, env: {}, release: 1, ...more },
+    });
+    const dependsOn = isDependency ? [{ service: 'other', mustBeHealthy: false }] : [];
+    const services = [
+      { ...released('web', 'backend', { volumes: volumesOf([media]), ...web }), dependsOn },
+      ...(isNew ? [] : [released('other', 'plain', { volumes: volumesOf(mounts) })]),
+    ];
+    const now = { image: `${image}:2`, env: {}, release: 2 };
+    const all = [plainContainer('other1', { mounts }, { ...now, service: 'other' })];
+    const containers = [
+      foundContainer('web1', { service: 'web', role: 'backend', spec: { ...now, service: 'web', ...web } }),
+    ];
+    const { differing, notes } = await planRestoration(
+      { number: 1, createdAt: '', changes: [], secrets: {}, services },
+      { name: 'rollcall', engine, containers, all: [...all, ...neighbors] },
+    );
+    return differing.some(({ service }) => service === 'other') ? 'changes' : notes.join();
+  }
+
+  it.each([
+    ['shares it with the nodes', {}],
+    ['shares it, and is a dependency', { isDependency: true }],
+    ['has its own', { mounts: [mount('schedule')] }],
+    ['is new', { isNew: true }],
+    [
+      'shares it with a proxy',
+      { neighbors: [plainContainer('proxy1', { mounts: [media] }, { image: 'nginx', service: 'proxy' })] },
+    ],
+  ])("goes back if it has the nodes' image and %s", async (_, situation) => {
+    expect(await outcome(situation)).toBe('changes');
+  });
+
+  it.each([
+    ['is a known database', { image: 'redis' }],
+    ["has a database's directory", { mounts: [mount('rows', '/var/lib/mysql')] }],
+    ['is a dependency with its own data', { mounts: [mount('rows')], isDependency: true }],
+    ['only shares its image with a scheduled job', { web: { env: { ROLLCALL_SCHEDULE: '0 3 * * *' } } }],
+  ])('keeps its image if it %s', async (_, situation) => {
+    expect(await outcome(situation)).toContain('other has data');
+  });
 });

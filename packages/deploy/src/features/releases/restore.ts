@@ -29,6 +29,7 @@ import {
 } from '../../state/workload.ts';
 import { followingBackups, runningBackups } from '../backups/deployed.ts';
 import { dataVolumes } from '../backups/spec.ts';
+import { AppContainers } from './app-containers.ts';
 
 /** It has no order, because an earlier release cannot vouch that the running one tolerates a second writer. */
 const STRATEGY = { batches: 'all' } as const;
@@ -44,30 +45,36 @@ export interface Restoration extends DesiredApp {
 
 /**
  * The number of nodes is not part of a release, so each service keeps its own. A plain container with data is never
- * removed or given another image: an older database may not be able to read what a newer one has written.
+ * removed or given another image: an older database may not be able to read what a newer one has written. That does
+ * not apply to one with the image of the app's nodes.
  *
  * @param counts the containers that determine the number of nodes
+ * @param failed the changes of a deploy that has failed, whose nodes may be gone
  * @throws CliError `IMAGE_ABSENT`, `VOLUME_IN_USE`
  */
 export async function planRestoration(
   release: Release,
   cluster: Cluster,
   counts: readonly FoundContainer[] = serviceContainers(cluster),
+  failed: readonly ServiceChange[] = [],
 ): Promise<Restoration> {
   const finished = await finishedServices(cluster);
   const isLasting = ({ service, role }: Pick<FoundContainer, 'service' | 'role'>) =>
     !finished.some((each) => each.service === service && each.role === role);
   const containers = releasedContainers(serviceContainers(cluster)).filter(isLasting);
+  const app = new AppContainers(release, [...serviceContainers(cluster), ...failed]);
   // A successor that never started has written nothing.
-  const stateful = containers.filter(
-    ({ role, state, mounts }) =>
-      role === 'plain' && state !== 'created' && mounts.some(({ isWritable }) => isWritable),
-  );
+  const stateful = containers
+    .filter(
+      ({ role, state, mounts }) =>
+        role === 'plain' && state !== 'created' && mounts.some(({ isWritable }) => isWritable),
+    )
+    .filter((each) => !app.followsNodes(each));
   const kept = new Set(stateful);
   const workloads: Workload[] = [];
   const rejoining: Workload[] = [];
   for (const released of release.services.filter(isLasting)) {
-    const holders = stateful.filter((container) => holdsDataOf(container, released));
+    const holders = stateful.filter((each) => holdsDataOf(each, released) && !app.onlyShares(each, released));
     const isSameImage = await Promise.all(holders.map((each) => runsReleasedImage(each, released, cluster)));
     if (isSameImage.includes(false)) {
       rejoining.push(...inReleasedNetworks(released, holders, cluster.name));

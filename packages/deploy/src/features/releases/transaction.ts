@@ -122,7 +122,7 @@ async function returnTo(
   { changes, progress, apply }: Failure,
 ): Promise<Text[]> {
   const now = await readCluster(before);
-  const restoration = await planRestoration(release, now, serviceContainers(before));
+  const restoration = await planRestoration(release, now, serviceContainers(before), serviceChanges(changes));
   // An earlier, interrupted deploy may have changed more of the app. Services outside the app are left alone.
   const fromFile = serviceKeys(serviceContainers(before).filter(({ spec }) => spec?.isFromFile));
   const affected = [...serviceChanges(changes), ...fromFile];
