@@ -37,5 +37,6 @@ export { readWithMarkers } from './state/markers.ts';
 export { plainMemoryProblems } from './state/out-of-memory.ts';
 export type { RestoreTest } from './state/overview/overview.ts';
 export { readRestarts, withRestarts } from './state/overview/restarts.ts';
+export { plainExcerpt } from './verify/readiness/log-excerpt.ts';
 export { readyTimeoutFor } from './verify/readiness/timeouts.ts';
 export { probeTarget } from './verify/responses/probe.ts';

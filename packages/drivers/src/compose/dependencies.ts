@@ -11,6 +11,7 @@ import {
   poll,
   type Step,
 } from '@rollcall/deploy';
+import { plainExcerpt } from '@rollcall/deploy/internal';
 import type { Dependency } from './definition.ts';
 import type { Compose } from './program.ts';
 import { isRunning } from './services.ts';
@@ -96,8 +97,7 @@ async function failure(
   { id, name }: EngineContainer,
   { engine }: DeployContext,
 ): Promise<CliError> {
-  const lines: string[] = [];
-  for await (const line of engine.logs(id, { follow: false, tail: LOG_LINES })) lines.push(`  ${line}`);
+  const lines = await plainExcerpt(id, engine, LOG_LINES);
   const log = lines.length > 0 ? [`Its last lines (\`docker logs ${name}\`):`, ...lines] : [];
   return new CliError('COMPOSE_FAILED', message, { advice: [...log, 'No node was replaced.'] });
 }

@@ -11,6 +11,7 @@ import type { DeployContext } from '../../state/context.ts';
 import { hasFinished } from '../../state/finished.ts';
 import { poll, within } from '../../support/async.ts';
 import { readListening } from './listeners.ts';
+import { plainExcerpt } from './log-excerpt.ts';
 import { readyTimeoutFor, Streak } from './timeouts.ts';
 
 const POLL_MS = 300;
@@ -169,7 +170,6 @@ async function listens(
 }
 
 export async function lastLines({ id }: FoundContainer, { engine }: DeployContext): Promise<string[]> {
-  const lines: string[] = [];
-  for await (const line of engine.logs(id, { follow: false, tail: LOG_LINES })) lines.push(`  ${line}`);
+  const lines = await plainExcerpt(id, engine, LOG_LINES);
   return lines.length > 0 ? ['Its last lines:', ...lines] : [];
 }
