@@ -93,7 +93,7 @@ describe.each(DATABASES)('$kind', ({ kind, engine, dockerfile, path, environment
 
   test('five safe migrations pass', async () => {
     expect(await rehearse(SAFE)).toMatch(
-      /Applying store.m5.*snapshot \w+, \d+ \w+ old.*passed in .*running release +works; 2 pages.*new release +works; 2 pages.*nothing disappears.*exit 0\n$/s,
+      /Applying store.m5.*snapshot \w+, taken for this rehearsal.*passed in .*running release +works; 2 pages.*new release +works; 2 pages.*nothing disappears.*exit 0\n$/s,
     );
   });
 
@@ -143,18 +143,15 @@ describe.each(DATABASES)('$kind', ({ kind, engine, dockerfile, path, environment
     expect(await readChecksum()).toBe(checksum);
   });
 
-  test.runIf(isPostgres)(
-    'the key marks a mass delete, deploys a safe migration, and copes with the snapshot from before it',
-    async () => {
-      const [deploy, keys] = ['deploy --watch 0 --ready-limit 300', { rehearse: true, protect: true }];
-      await write(SAFE, { COLUMNS_READ: 'note' }, keys);
-      expect(await app.rollcall(deploy)).toMatch(/Rehearsal of.*Plan for.*runs release 2.*exit 0\n$/s);
-      expect(await app.rollcall(deploy)).not.toContain('Rehearsal');
-      await write([...SAFE, sql('DELETE FROM store_customer')], { COLUMNS_READ: 'note' }, keys);
-      expect(await app.rollcall(deploy)).toMatch(
-        /running release +works; 2 pages.*deletes many rows of store_customer.*NOT_CONFIRMED/s,
-      );
-      expect(await app.get('/customers')).toContain('old');
-    },
-  );
+  test.runIf(isPostgres)('the key marks a mass delete, and deploys a safe migration', async () => {
+    const [deploy, keys] = ['deploy --watch 0 --ready-limit 300', { rehearse: true, protect: true }];
+    await write(SAFE, { COLUMNS_READ: 'note' }, keys);
+    expect(await app.rollcall(deploy)).toMatch(/Rehearsal of.*Plan for.*runs release 2.*exit 0\n$/s);
+    expect(await app.rollcall(deploy)).not.toContain('Rehearsal');
+    await write([...SAFE, sql('DELETE FROM store_customer')], { COLUMNS_READ: 'note' }, keys);
+    expect(await app.rollcall(deploy)).toMatch(
+      /running release +works; 2 pages.*deletes many rows of store_customer.*NOT_CONFIRMED/s,
+    );
+    expect(await app.get('/customers')).toContain('old');
+  });
 });

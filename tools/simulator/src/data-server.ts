@@ -110,7 +110,10 @@ export class DataServer extends Simulation {
     const { host } = this;
     const production = appContainers(before).filter(({ desired }) => !desired?.oneOff);
     const volumes = production.flatMap(({ mounts }) => mounts.map(({ source }) => source));
-    const oneOffs = host.all.filter(({ desired }) => desired?.oneOff);
+    // The backup that precedes the copy is production's own.
+    const oneOffs = host.all.filter(
+      ({ desired }) => desired?.oneOff && desired.oneOff.command[1] !== 'backup',
+    );
     const copies = oneOffs.filter(({ desired }) => desired?.spec.service);
     if (
       production.some((each) => host.find(each.id) !== each) ||

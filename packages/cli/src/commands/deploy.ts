@@ -64,7 +64,7 @@ const options = {
     description: 'Neither take a backup during this deploy, nor wait for a running one',
   }),
   rehearse: flag({
-    description: "Try the deploy on a private copy of the app's newest backups, instead of deploying",
+    description: "Try the deploy on a private copy of the app's data, instead of deploying",
   }),
   json: flag({ description: 'With --rehearse, print the report as JSON' }),
   'skip-rehearsal': flag({ description: 'Deploy without the rehearsal that x-rollcall.rehearse requires' }),

@@ -41,7 +41,8 @@ export async function runRehearsal(
     host.progress.end();
     if (options.json) host.printJson(report);
     else host.stdout.write(rehearsalText(app.name, report, Date.now(), createPaint(host.stdout)));
-    if (!report.hasPassed) throw failure(report);
+    // A new app must be able to deploy, so there the lack of data is only a finding.
+    if (!report.hasPassed && (options.rehearse || !report.isInconclusive)) throw failure(report);
     return rehearsalRisks(report);
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
@@ -72,13 +73,20 @@ export function requireSameRelease<State extends { readonly history: History }>(
   );
 }
 
-function failure({ newRelease, runningRelease }: RehearsalReport): CliError {
+function failure({ isInconclusive, snapshots, newRelease, runningRelease }: RehearsalReport): CliError {
   const error = (reason: string, advice: Text) =>
     new CliError('REHEARSAL_FAILED', `in the rehearsal, ${reason}`, { advice });
+  if (isInconclusive)
+    return error(
+      'nothing was tested on data, because the snapshots are empty',
+      'Rehearse again once the app has data. Until then, a migration has none to harm.',
+    );
   if (!newRelease)
     return error(
       'a migration failed',
-      msg`Its output is above. If you correct production's data, run ${suggest('backup')} before you try again.`,
+      snapshots.every(({ isFresh }) => isFresh)
+        ? 'Its output is above.'
+        : msg`Its output is above. If you correct production's data, run ${suggest('backup')} before you try again.`,
     );
   if (newRelease.failures.length > 0 || runningRelease.failures.length === 0)
     return error(

@@ -10,8 +10,8 @@ export function rehearsalText(app: string, report: RehearsalReport, now: number,
     [
       'data',
       snapshots.map(
-        ({ service, id, time }) =>
-          `${service}: snapshot ${id.slice(0, 8)}, ${age(now - Date.parse(time))} old`,
+        ({ service, id, time, isEmpty, isFresh }) =>
+          `${service}: snapshot ${id.slice(0, 8)}, ${isFresh ? 'taken for this rehearsal' : `${age(now - Date.parse(time))} old`}${isEmpty ? ', EMPTY' : ''}`,
       ),
     ],
     ...migrations.map(
@@ -38,7 +38,8 @@ export function rehearsalText(app: string, report: RehearsalReport, now: number,
 function verdictRows(title: string, verdict: Verdict | undefined): Row[] {
   if (!verdict) return [[title, ['not started']]];
   const { comparedPages, failures, log } = verdict;
-  const pages = `${counted(comparedPages, 'page')} compared`;
+  const names = comparedPages > 0 ? `: ${pageNames(verdict.pages).join(', ')}` : '';
+  const pages = `${counted(comparedPages, 'page')} compared${names}`;
   if (failures.length > 0)
     return [
       [title, [`FAILS on the migrated data; ${pages}`, ...failures], 'red'],
@@ -47,6 +48,17 @@ function verdictRows(title: string, verdict: Verdict | undefined): Row[] {
   if (comparedPages === 0)
     return [[title, [`unknown; ${pages}. List some under x-rollcall.rehearse-paths.`], 'yellow']];
   return [[title, [`works; ${pages}`]]];
+}
+
+/** Names the service and the host only where the paths alone would be ambiguous. */
+function pageNames(pages: Verdict['pages']): string[] {
+  const parsed = pages.map(({ service, url }) => ({ service, url: new URL(url) }));
+  const hasServices = new Set(parsed.map(({ service }) => service)).size > 1;
+  const hasHosts = new Set(parsed.map(({ url }) => url.host)).size > 1;
+  return parsed.map(
+    ({ service, url }) =>
+      `${hasHosts ? url.host : ''}${url.pathname}${url.search}${hasServices ? ` (${service})` : ''}`,
+  );
 }
 
 function databaseRows({

@@ -14,13 +14,14 @@ settings.configure(
     ROOT_URLCONF=__name__,
     DATABASES={"default": dict(ENGINE=f"django.db.backends.{ENGINE}", NAME=NAME, HOST="db", USER="shop", PASSWORD="secret")},
     INSTALLED_APPS=["store"],
+    LOGGING=dict(version=1, disable_existing_loggers=False, handlers={"log": {"class": "logging.StreamHandler"}}, root=dict(handlers=["log"])),
 )
 django.setup()
 
 from django.core.management import execute_from_command_line
 from django.core.wsgi import get_wsgi_application
 from django.db import connection
-from django.http import HttpResponse
+from django.http import HttpResponse, HttpResponseRedirect
 from django.urls import path
 
 
@@ -30,13 +31,19 @@ def customers(request):
         return HttpResponse(f"customers {cursor.fetchall()}")
 
 
-urlpatterns = [path("", lambda request: HttpResponse("home")), path("customers", customers)]
+urlpatterns = [
+    path("", lambda request: HttpResponse("home")),
+    path("customers", customers),
+    path("orders", lambda request: HttpResponseRedirect("/login")),
+    path("login", lambda request: HttpResponse("login")),
+]
 application = get_wsgi_application()
 
 FIRST = """
 CreateModel("Customer", [("id", AutoField(primary_key=True)), ("email", CharField(max_length=80)), ("phone", CharField(max_length=20, null=True))]),
-RunSQL("INSERT INTO store_customer (email, phone) VALUES ('a@shop.test', '1'), ('a@shop.test', NULL), ('b@shop.test', '2'), ('c@shop.test', '3')")
 """
+if "NO_ROWS" not in os.environ:
+    FIRST += """RunSQL("INSERT INTO store_customer (email, phone) VALUES ('a@shop.test', '1'), ('a@shop.test', NULL), ('b@shop.test', '2'), ('c@shop.test', '3')")"""
 
 if __name__ == "__main__":
     for index, operations in enumerate([FIRST, *json.loads(os.environ.get("MIGRATIONS", "[]"))]):

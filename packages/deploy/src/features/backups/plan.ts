@@ -23,7 +23,7 @@ import { BackupFailure } from './program.ts';
 import { BACKUP_SECRET, dataVolumes } from './spec.ts';
 
 /** By default, a migration does not wait for a backup that takes longer. */
-const QUICK_SECONDS = 30;
+export const QUICK_SECONDS = 30;
 
 /** An ordinary deploy does not contact the repository, so an outage cannot block it. */
 export function planRepositoryCheck(planning: Planning): Step[] {

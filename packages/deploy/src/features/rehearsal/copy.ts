@@ -49,7 +49,8 @@ export class StartFailure extends CliError {
   readonly service: string;
   readonly log: readonly string[];
 
-  constructor(service: string, what: string, { log }: SandboxContainer) {
+  constructor(service: string, what: string, container: SandboxContainer) {
+    const log = container.log();
     super('REHEARSAL_FAILED', `${service} ${what}`, { advice: log.map((line) => `  ${line}`) });
     this.service = service;
     this.log = log;
@@ -176,7 +177,7 @@ export class Copy {
       service: service.service,
       exitCode,
       seconds: Math.round((clock.now() - startedAt) / 100) / 10,
-      log: exitCode === 0 ? [] : container.log,
+      log: exitCode === 0 ? [] : container.log(),
     };
   }
 

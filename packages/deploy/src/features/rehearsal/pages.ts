@@ -1,4 +1,4 @@
-/** Requests the pages of a release in the copy, and compares them with those from before the migration. */
+/** Requests the pages of a release in the copy. */
 
 import { BOOT_STATUSES } from '@rollcall/backend/internal';
 import { CliError } from '../../model/errors.ts';
@@ -8,7 +8,6 @@ import { readyTimeoutFor } from '../../verify/readiness/timeouts.ts';
 import { type ProbeResult, probe } from '../../verify/responses/probe.ts';
 import { probedUrls } from '../../verify/responses/probe-plan.ts';
 import { type Copy, StartFailure } from './copy.ts';
-import type { Verdict } from './report.ts';
 import type { SandboxContainer } from './sandbox.ts';
 import { type CopiedService, environmentOf, portsOf } from './services.ts';
 
@@ -20,10 +19,19 @@ const POLL_MS = 500;
 /** `x-rollcall.rehearse-paths`, by service. */
 export type ListedPaths = ReadonlyMap<string, readonly string[]>;
 
-interface Page extends ProbeResult {
+export interface Page extends ProbeResult {
   readonly service: string;
   readonly url: string;
-  readonly log: readonly string[];
+  /** It is under `rehearse-paths`. */
+  readonly isListed: boolean;
+  /** That of its container. An exception may arrive after the response, so read it once the container has stopped. */
+  readonly log: SandboxContainer['log'];
+}
+
+interface PageRequest {
+  readonly url: URL;
+  readonly env: Record<string, string>;
+  readonly isListed?: boolean;
 }
 
 export interface Visit {
@@ -86,7 +94,7 @@ export class Site {
     const [port = 0] = portsOf(server);
     const pages: Page[] = [];
     context.progress.waiting(`the pages of ${service}`);
-    for (const { url, env } of requestsFor(server, this.#paths.get(service))) {
+    for (const { url, env, isListed = false } of requestsFor(server, this.#paths.get(service))) {
       const timeoutMs = isBooting && pages.length === 0 ? await readyTimeoutFor([server], context) : 0;
       let result: ProbeResult | undefined;
       await poll({ ...context, signal }, { everyMs: POLL_MS, timeoutMs }, async () => {
@@ -102,14 +110,14 @@ export class Site {
       });
       if (!result)
         throw new CliError('REHEARSAL_FAILED', `could not send a request to the copy of ${service}`);
-      pages.push({ ...result, service, url: url.href, log: [...log] });
+      pages.push({ ...result, service, url: url.href, isListed, log });
     }
     return pages;
   }
 }
 
 /** The check comes first, because it shows best when the app has booted. No setting rewrites its path. */
-function requestsFor(server: CopiedService, paths: readonly string[] = []) {
+function requestsFor(server: CopiedService, paths: readonly string[] = []): PageRequest[] {
   const {
     service,
     spec: { routes },
@@ -132,41 +140,8 @@ function requestsFor(server: CopiedService, paths: readonly string[] = []) {
           },
         ]
       : []),
-    ...[...urls, ...paths.map((path) => new URL(origin + path))].map((url) => ({ url, env })),
+    ...urls.map((url) => ({ url, env })),
+    ...paths.map((path) => ({ url: new URL(origin + path), env, isListed: true })),
   ];
   return [...new Map(requests.map((each) => [each.url.href, each])).values()];
-}
-
-/** Such a page shows whether a release can read the data. A 404 or a 401 may come before any query. */
-export const isServed = ({ status }: Page) => status !== undefined && status < 400;
-
-/**
- * A page fails if it is no longer served, or newly responds with 5xx.
- *
- * @param changed the services that have to start even if they did not before, as for lack of the internet
- */
-export function judge(before: Visit, visits: readonly Visit[], changed: readonly string[] = []): Verdict {
-  const keyOf = ({ service, url }: Page) => `${service} ${url}`;
-  const earlier = new Map(before.pages.map((each) => [keyOf(each), each]));
-  const pages = visits.flatMap((each) => each.pages);
-  const failed = pages.filter((page) => {
-    const old = earlier.get(keyOf(page));
-    // A new service may not speak HTTP.
-    if (!old) return page.isError && page.status !== undefined;
-    return isServed(old) ? !isServed(page) : page.isError && !old.isError;
-  });
-  const crashes = visits
-    .flatMap(({ failures }) => failures)
-    .filter(
-      ({ service }) => changed.includes(service) || !before.failures.some((each) => each.service === service),
-    );
-  const describe = (page: Page) => {
-    const { status } = earlier.get(keyOf(page)) ?? {};
-    return `${page.service}: ${page.text}${status ? ` instead of ${status}` : ''}`;
-  };
-  return {
-    comparedPages: new Set([...pages.filter(isServed), ...failed].map(keyOf)).size,
-    failures: [...new Set([...crashes.map(({ message }) => message), ...failed.map(describe)])],
-    log: (crashes[0] ?? failed[0])?.log ?? [],
-  };
 }

@@ -13,14 +13,13 @@ import { allContainers } from '../../state/cluster.ts';
 import { collectSecrets } from '../../state/secrets.ts';
 import { containersOf, serviceContainers, serviceKeys, type Workload } from '../../state/workload.ts';
 import { all } from '../../support/async.ts';
-import { msg, suggest } from '../../support/message.ts';
 import { type Backup, backupsOff, runningBackups, runningWorkload } from '../backups/deployed.ts';
-import { listSnapshots } from '../backups/program.ts';
 import { dataAccess } from '../backups/transfer.ts';
 import { ownersOf, requireWorkload } from '../restore/desired.ts';
 import { planParts } from '../restore/parts.ts';
 import type { Needs, RehearsalContext } from './sandbox.ts';
 import { type CopiedRelease, type CopiedService, copiedRelease, outsideDatabases } from './services.ts';
+import { type ChosenSnapshot, chooseSnapshots } from './snapshots.ts';
 import { Storage } from './storage.ts';
 
 /** A dump needs room for itself, for the tables, and for their indexes and log. */
@@ -45,7 +44,10 @@ export async function prepareRehearsal(desired: DesiredApp, context: RehearsalCo
   const running = copiedRelease(await resolve(deployed, context), dumped);
   const next = copiedRelease(await resolve(workloads, context), dumped);
   const notes = missingDatabases(outsideDatabases(next, [...workloads, ...deployed]), running, backups);
-  const data = await chooseData(backups, context);
+  if (backups.length === 0) throw backupsOff(name);
+  const data = await all(await chooseSnapshots(backups, desired.skipsBackups === true, context), (each) =>
+    withClient(each, context),
+  );
   const mountsOf = (workload: Workload) =>
     writtenMounts(containersOf(workload, serviceContainers(context)).slice(0, 1));
   const parts = planParts(await ownersOf(data, mountsOf, context), []);
@@ -126,21 +128,10 @@ function missingDatabases(
   });
 }
 
-async function chooseData(backups: readonly Backup[], context: DriverContext) {
-  const [any] = backups;
-  if (!any) throw backupsOff(context.name);
-  const { snapshots } = await listSnapshots(any.spec, context);
-  return await all(backups, async (backup) => {
-    const { service } = backup.spec.backup;
-    const snapshot = snapshots.find((each) => each.service === service);
-    if (!snapshot)
-      throw new CliError('BACKUP_ABSENT', `cannot rehearse, because ${service} has no snapshot`, {
-        advice: msg`Run ${suggest('backup')} first.`,
-      });
-    const workload = requireWorkload(service, context);
-    const { backup: client, secrets } = await dataAccess(workload, 'sqlite', context);
-    return { workload, backup, snapshot, client, secrets };
-  });
+async function withClient(chosen: ChosenSnapshot, context: DriverContext) {
+  const workload = requireWorkload(chosen.snapshot.service, context);
+  const { backup: client, secrets } = await dataAccess(workload, 'sqlite', context);
+  return { ...chosen, workload, client, secrets };
 }
 
 /** One container of each service, and a migration that is as large as the largest server. */

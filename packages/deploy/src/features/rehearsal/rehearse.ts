@@ -1,16 +1,16 @@
-/** Tries a deploy on a copy of the app with its newest backups. See docs/internals/rehearsal.md. */
+/** Tries a deploy on a copy of the app with its data. See docs/internals/rehearsal.md. */
 
 import { type Change, isDeployed, serviceChanges } from '../../execute/change.ts';
 import type { DesiredApp } from '../../plan/desired.ts';
 import { type DriverContext, imageResolver } from '../../plan/driver.ts';
 import { all } from '../../support/async.ts';
 import { Copy } from './copy.ts';
-import { isServed, judge, type ListedPaths, Site } from './pages.ts';
+import { type ListedPaths, Site } from './pages.ts';
 import { type Prepared, prepareRehearsal } from './prepare.ts';
 import type { Migration, RehearsalReport } from './report.ts';
 import { Sandbox } from './sandbox.ts';
-
-const OBSERVED = ['postgres', 'mysql', 'sqlite'];
+import { hasData, SQL_KINDS } from './snapshots.ts';
+import { judge, pageNotes } from './verdict.ts';
 
 interface PlannedDeploy {
   readonly desired: DesiredApp;
@@ -57,12 +57,18 @@ export async function rehearse(
     ];
     const findings = await deployInCopy(copy, prepared, deployed, paths);
     context.progress.waiting('the removal of the copy');
-    const snapshots = data.map(({ snapshot: { service, id, time } }) => ({ service, id, time }));
+    const snapshots = data.map(({ snapshot: { service, id, time, isEmpty }, isFresh }) => ({
+      service,
+      id,
+      time,
+      isEmpty,
+      isFresh,
+    }));
     return { ...findings, snapshots, notes: [...notes, ...findings.notes] };
   });
 }
 
-/** The newest snapshot is often the one from just before the running release's own migration. @returns notes */
+/** A snapshot that is not fresh is often the one from just before the running release's own migration. @returns notes */
 async function catchUp(copy: Copy, { running }: Prepared): Promise<string[]> {
   const notes: string[] = [];
   for (const each of running.migrations) {
@@ -97,7 +103,7 @@ async function deployInCopy(
     await old.visit();
   }
   const observers = await all(
-    data.filter(({ snapshot }) => OBSERVED.includes(snapshot.kind)),
+    data.filter(({ snapshot }) => SQL_KINDS.includes(snapshot.kind)),
     async (each) => ({ service: each.snapshot.service, ...(await copy.observe(each)) }),
   );
   const migrations: Migration[] = [];
@@ -117,20 +123,20 @@ async function deployInCopy(
   });
   // This is a rollback. It also covers an app that migrates when it starts.
   if (after) visits.push(await old.visit());
+  // This completes its log.
+  if (judge(before, visits).failures.length > 0) await old.stop();
   const [runningRelease, newRelease] = [judge(before, visits), after && judge(before, [after], deployed)];
   const isUnproven =
     after?.pages.some(({ isError, status }) => isError && status) && newRelease?.comparedPages === 0;
+  const works = newRelease?.failures.length === 0 && runningRelease.failures.length === 0 && !isUnproven;
+  const isEmpty = !hasData(data.map(({ snapshot }) => snapshot));
   return {
-    hasPassed: newRelease?.failures.length === 0 && runningRelease.failures.length === 0 && !isUnproven,
+    hasPassed: works && !isEmpty,
+    isInconclusive: works && isEmpty,
     migrations,
     runningRelease,
     ...(newRelease && { newRelease }),
     databases,
-    notes: [
-      ...before.failures.map(({ message }) => `Even before the migration, ${message}`),
-      ...before.pages
-        .filter((page) => !isServed(page))
-        .map(({ service, text }) => `Even before the migration, ${service} gave ${text}`),
-    ],
+    notes: pageNotes(before, after),
   };
 }

@@ -1,4 +1,4 @@
-import type { Result } from '@rollcall/backup';
+import type { Result, Snapshot } from '@rollcall/backup';
 import { type Risk, riskyChanges } from '../../model/risk.ts';
 import { abbreviate } from '../../support/message.ts';
 
@@ -16,6 +16,7 @@ export interface Migration {
 /** How a release behaves on the migrated data. */
 export interface Verdict {
   readonly comparedPages: number;
+  readonly pages: readonly { readonly service: string; readonly url: string }[];
   readonly failures: readonly string[];
   /** The last lines of the services that have failed. */
   readonly log: readonly string[];
@@ -24,7 +25,12 @@ export interface Verdict {
 /** Also the output of `--json`. */
 export interface RehearsalReport {
   readonly hasPassed: boolean;
-  readonly snapshots: readonly { readonly service: string; readonly id: string; readonly time: string }[];
+  /** Nothing has failed, but the rehearsal has not passed either, because the snapshots are empty. */
+  readonly isInconclusive: boolean;
+  /** `isFresh`: the rehearsal has taken it. */
+  readonly snapshots: readonly (Pick<Snapshot, 'service' | 'id' | 'time' | 'isEmpty'> & {
+    readonly isFresh: boolean;
+  })[];
   readonly migrations: readonly Migration[];
   readonly runningRelease: Verdict;
   /** Absent after a failed migration. */
@@ -35,9 +41,15 @@ export interface RehearsalReport {
 }
 
 /** What a migration may well intend, but someone should have seen. */
-export function rehearsalRisks({ databases, runningRelease, newRelease }: RehearsalReport): Risk[] {
+export function rehearsalRisks({
+  isInconclusive,
+  databases,
+  runningRelease,
+  newRelease,
+}: RehearsalReport): Risk[] {
   const isUnknown = !runningRelease.comparedPages || !newRelease?.comparedPages;
   return riskyChanges([
+    ...(isInconclusive ? ['The rehearsal has no result, because the snapshots are empty'] : []),
     ...(isUnknown ? ['No page shows that both releases work on the migrated data'] : []),
     ...databases.flatMap(({ service, droppedTables, droppedColumns, lostRows, lock }) => {
       const dropped = abbreviate([...droppedTables, ...droppedColumns]);

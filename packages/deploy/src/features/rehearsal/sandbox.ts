@@ -11,6 +11,7 @@ import { HOLDER_LABEL } from '../../model/one-off.ts';
 import { BACKUP_IMAGE } from '../../model/own-images.ts';
 import type { DeployContext } from '../../state/context.ts';
 import { poll } from '../../support/async.ts';
+import { EXCERPT_SOURCE_LINES, excerptOf } from '../../support/stack-traces.ts';
 import { type BegunProgram, beginBackupProgram } from '../backups/program.ts';
 import { removeLabeled } from '../restore/record.ts';
 
@@ -45,8 +46,8 @@ export interface SandboxContainer {
   readonly id: string;
   /** Its host name. */
   readonly node: string;
-  /** Its last lines. */
-  readonly log: string[];
+  /** An excerpt of its output so far. */
+  log(): string[];
   /** Resolves when the engine has removed it. */
   readonly exitCode: Promise<number>;
 }
@@ -179,7 +180,7 @@ export class Sandbox {
     const log: string[] = [];
     const add = (line: string) => {
       onLine?.(line);
-      if (log.push(line.slice(0, LINE_LENGTH_MAX)) > LOG_LINES) log.shift();
+      if (log.push(line.slice(0, LINE_LENGTH_MAX)) > EXCERPT_SOURCE_LINES) log.shift();
     };
     const follow = async () => {
       const begun = { stdout: '', stderr: '' };
@@ -194,7 +195,7 @@ export class Sandbox {
     const exitCode = follow();
     // A lost connection also fails the guard, which reports it.
     exitCode.catch(() => {});
-    return { id, node, log, exitCode };
+    return { id, node, log: () => excerptOf(log, LOG_LINES), exitCode };
   }
 }
 

@@ -105,7 +105,7 @@ export class Storage {
         );
     });
     if ((await exitCode) !== 0)
-      throw new CliError('REHEARSAL_FAILED', "could not prepare the copy's volumes", { advice: log });
+      throw new CliError('REHEARSAL_FAILED', "could not prepare the copy's volumes", { advice: log() });
     // A mount may be newer than the snapshot.
     const paths = this.#specs
       .flatMap(mountsOf)

@@ -40,6 +40,8 @@ export interface ProbeResult {
   readonly status?: number;
   /** Such as `GET http://shop.example.com/login: 500`. */
   readonly text: string;
+  /** The target of the last redirect, if there was one. It was only requested if `status` is not that of a redirect. */
+  readonly location?: string;
 }
 
 /** Undefined for a node that does not run, or has no port. */
@@ -69,9 +71,15 @@ export async function probe(
   if ('error' in response) return { isError: true, text: `GET ${url}: no response (${response.error})` };
   const { status, next } = response;
   if (next?.hostname === url.hostname && redirects < REDIRECTS_MAX) {
-    return await probe(engine, balancer, target, next, redirects + 1);
+    const last = await probe(engine, balancer, target, next, redirects + 1);
+    return last && { location: next.href, ...last };
   }
-  return { isError: status >= 500, status, text: `GET ${url}: ${status}` };
+  return {
+    isError: status >= 500,
+    status,
+    text: `GET ${url}: ${status}`,
+    ...(next && { location: next.href }),
+  };
 }
 
 /** Sends one request. `next` is the target of a redirect. @returns undefined as `probe` does */
