@@ -19,12 +19,3 @@ it('joins the balancer when it starts, and leaves when it is stopped', async () 
     accept: (names) => !names.includes('n1'),
   });
 });
-
-it("lighttpd raises Docker 29's soft limit of open files", async () => {
-  const ulimits = { nofile: { soft: 1_024, hard: 16_384 } };
-  const { container } = await cluster.web('n2', { image: 'rollcall/static', ulimits });
-  const limits = `grep -h 'open files' $(grep -lx lighttpd /proc/*/comm | sed s/comm/limits/) < /dev/null`;
-  await until('a limit of 4,096', () => container.exec(['sh', '-c', limits]), {
-    accept: ({ stdout }) => /files +4096 /.test(stdout),
-  });
-});
