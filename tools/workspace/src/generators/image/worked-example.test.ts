@@ -10,7 +10,7 @@ const page = readFileSync(join(workspace, 'docs/guides/extend/node-types.md'), '
 const [, example = ''] = /^## Customize(.*)/ms.exec(page) ?? [];
 
 /** Files that are not part of the example: builds, READMEs and tests that only this type has. */
-const EXCLUDED = /\/(node_modules|dist|role)\/|README\.md$|\/tests\/(drain|pages)\.test\.ts$/;
+const EXCLUDED = /\/(node_modules|dist|role)\/|README\.md$|\/tests\/(drain|open-files|pages)\.test\.ts$/;
 
 const linesOf = (text: string) => text.split('\n').filter((line) => line.trim() !== '');
 
