@@ -18,8 +18,11 @@ export { requireWorkload } from './features/restore/desired.ts';
 export { fileTarget } from './features/restore/from-file.ts';
 export { readAppHistory, statsMounts } from './features/stats/history.ts';
 export { readUsage, type Usage } from './features/stats/usage.ts';
+export { printablePath } from './features/unmounted/keep-copy.ts';
+export { findKeptContainer, type KeptFiles, readKeptFiles } from './features/unmounted/retrieve.ts';
 export { withoutRuntime } from './model/container.ts';
 export { DATA_STORE, DATABASE_TARGET, imagesNamed, SQL_SERVER } from './model/data-stores.ts';
+export { isKept, KEPT_LIMIT_TEXT, type KeptContainer } from './model/kept-containers.ts';
 export {
   APP_DIRECTORY,
   LOG_DIRECTORY,
@@ -32,6 +35,7 @@ export { BUSYBOX } from './model/own-images.ts';
 export { PIN_IMAGE_LABEL } from './model/pins.ts';
 export { publicHttpPort } from './model/service-names.ts';
 export { timedAppLines } from './state/app-lines.ts';
+export { readKeptContainers } from './state/kept-containers.ts';
 export { isSelected } from './state/log-query.ts';
 export { readWithMarkers } from './state/markers.ts';
 export { plainMemoryProblems } from './state/out-of-memory.ts';

@@ -34,8 +34,15 @@ afterAll(() => app?.close());
 
 test('caches, logs, temporary files and built assets raise no alarm', async () => {
   await inWeb(`mkdir -p static/media .cache uploads; for file in static/app.js static/media/logo.png error.log notes /tmp/a.jpg;
-    do echo text > $file; done; printf "SQLite format 3\\\\0" > .cache/http.db`);
+    do echo text > $file; done; printf "SQLite format 3\\\\0" > /tmp/http.db`);
   expect(await deploy('--dry-run')).toMatch(/replace +web[^!]*exit 0\n$/);
+});
+
+test('they can be downloaded after the deploy', async () => {
+  expect(await deploy()).toMatch(/; its files are kept.*exit 0\n$/s);
+  expect(await app.get('/notes')).toBe(404);
+  expect(await app.rollcall('files web --output lost.tar')).toMatch(/^Wrote .*exit 0\n$/ms);
+  expect(await app.terminal.run('tar -xOf lost.tar app/notes tmp/a.jpg')).toBe('text\ntext\n');
 });
 
 test('a database and uploads stop the deploy and the restart of a protected app', async () => {
@@ -69,7 +76,7 @@ test('a copy stays if the deploy goes ahead', async () => {
 test('new volumes receive the files before the migration, also after a failed attempt', async () => {
   await inWeb(USE);
   expect(await deploy('--yes', VOLUMES, { 'before-deploy': 'touch data/stale; false' })).toMatch(
-    /The app runs release 2\.\nexit 1\n$/,
+    /The app runs release 3\.\nexit 1\n$/,
   );
   await inWeb('echo " later" >> site');
   const output = await deploy('--yes', VOLUMES, { 'before-deploy': 'echo migrated >> data/site' });

@@ -76,6 +76,18 @@ it('never removes it without a copy', async () => {
   }
 });
 
+it('never removes a file that it does not recognize, despite a kill or a reboot at any call', async () => {
+  const start = await Simulation.deployed(APPS['a web app with a migration']);
+  const web = start.host.get(start.host.all.find(({ desired }) => desired?.spec.service === 'web')?.id ?? '');
+  start.host.update(web.id, { files: { ...web.files, '/app/cache/state': 'rows' } });
+  const { histories } = await crashesOf(start, { line: 'deploy 3' });
+  for (const each of histories) {
+    await each.succeed('deploy 3');
+    expect((await each.succeed(`files ${web.id}`)).stdout, each.transcript).toBe('/app/cache/state\n');
+    expect(each.host.get(web.id), each.transcript).toMatchObject({ state: 'exited', policy: 'no' });
+  }
+});
+
 it('reports an unfinished deploy after a container prune', async () => {
   const simulation = await Simulation.deployed(APPS['a web app with a migration']);
   const { calls } = await simulation.fork().run({ line: 'deploy 3' });

@@ -2,6 +2,7 @@ import { posix } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { READY_NOTICE } from '@rollcall/backup/internal';
 import {
+  CLUSTER_LABEL,
   CliError,
   copyVolume,
   type DesiredContainer,
@@ -13,7 +14,7 @@ import {
   nameHolderName,
   variablesOf,
 } from '@rollcall/deploy';
-import type { ContainerFiles } from '@rollcall/deploy/internal';
+import { type ContainerFiles, isKept } from '@rollcall/deploy/internal';
 import { VERSION } from '@rollcall/drivers';
 import { portHolderOptions } from '../../../packages/drivers/src/docker/balancer-ports.ts';
 import { gatewayPartOptions } from '../../../packages/drivers/src/docker/gateway-options.ts';
@@ -119,7 +120,7 @@ function linked<T>(link: Link, effects: Effects<T>): T {
 
 function containerEffects(host: MemoryHost): Effects<Engine> {
   return {
-    containers: () => host.all.reverse(),
+    containers: () => host.all.filter((each) => !isKept(each)).reverse(),
     reserve: (name, labels, imageId) =>
       imageId && !host.images.find(imageId) ? undefined : host.reserve(name, labels, imageId),
     rename(id, name) {
@@ -291,6 +292,10 @@ function containerFileEffects(host: MemoryHost): Effects<ContainerFiles> {
     writtenBytes: (id) => Object.values(filesOf(id)).join('').length,
     stat: (id, path) => ({ size: filesOf(id)[path]?.length ?? 0, modifiedAt: host.now }),
     head: (id, path) => Buffer.from(filesOf(id)[path] ?? ''),
+    workingDirectory: () => '/',
+    keep: (id, name) => host.update(id, { name }),
+    preventStart: () => undefined,
+    kept: (cluster) => host.all.filter((each) => isKept(each) && each.labels[CLUSTER_LABEL] === cluster),
     copy({ from, into, paths }) {
       const files = 'volume' in from ? (host.volumes.get(from.volume) ?? {}) : host.get(from.container).files;
       for (const [source, target] of paths) {

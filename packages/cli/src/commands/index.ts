@@ -9,6 +9,7 @@ import { deploy } from './deploy.ts';
 import { down } from './down.ts';
 import { drain } from './drain.ts';
 import { exec } from './exec.ts';
+import { files } from './files.ts';
 import { images } from './images.ts';
 import { init } from './init.ts';
 import { jobs } from './jobs.ts';
@@ -37,7 +38,7 @@ export const commandGroups: Readonly<Record<string, readonly Command[]>> = {
   'Everyday commands': [deploy, up, ps, logs, releases, rollback, scale, why, down],
   'Server commands': [apps, stats, dashboard],
   'Container commands': [run, exec, tunnel, restart, jobs],
-  'Backup commands': [backup, backups, restore],
+  'Backup commands': [backup, backups, restore, files],
   'Traffic commands': [drain, maintenance, add, remove],
   'Setup commands': [init, secrets, upgrade, wrap, images, render, schema, completion],
 };

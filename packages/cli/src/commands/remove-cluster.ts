@@ -12,6 +12,7 @@ import {
   isLive,
   type KeptVolume,
   keptVolumesText,
+  msg,
   otherClusters,
   pendingRelease,
   pinsOf,
@@ -20,9 +21,10 @@ import {
   rejectComposeCluster,
   runningBackups,
   type ServiceKey,
+  suggest,
   type Teardown,
 } from '@rollcall/deploy';
-import { missingProblems } from '@rollcall/deploy/internal';
+import { missingProblems, readKeptContainers } from '@rollcall/deploy/internal';
 import { certificatesVolume } from '@rollcall/drivers';
 import { type ChangeOptions, change } from './change.ts';
 import type { CommandHost } from './command.ts';
@@ -46,7 +48,8 @@ export async function removeCluster(
   await rejectComposeCluster(found);
   const { name, engine } = found;
   const networks = await ownNetworks(engine, name);
-  const remains = [...allContainers(found), ...networks, ...pinsOf(found)];
+  const kept = volumes ? await readKeptContainers(found) : [];
+  const remains = [...allContainers(found), ...networks, ...pinsOf(found), ...kept];
   if (remains.length === 0 && pendingRelease(found) === undefined) {
     host.stderr.write([`there is no cluster "${name}"`, ...otherClusters(found), ''].join('\n'));
     return;
@@ -65,12 +68,16 @@ export async function removeCluster(
   const settled: SettledVolume[] = [];
   const report = (...volume: SettledVolume) => settled.push(volume);
   const teardown = { cluster: found, history, networks, service, deletesVolumes: volumes, report };
-  const guard = guardAt(location, history, async () => downRisks(teardown));
+  const guard = guardAt(location, history, async () => downRisks(teardown, kept));
   try {
     if (!(await change({ driver, cluster: found, desired: { obsolete, teardown }, ...guard }, values, host)))
       return;
     if (service === undefined) host.stdout.write(`${name} is down\n`);
     else reportService(service, [...new Set([...routed, ...plain, ...missing])], found, host);
+    if (service === undefined && (await readKeptContainers(found)).length > 0)
+      host.print(
+        msg`Files that were written outside volumes are kept: see ${suggest('files')}. To delete them, run ${suggest('down --volumes')}.\n`,
+      );
   } finally {
     reportVolumes(settled, name, host);
   }

@@ -11,7 +11,7 @@ export const restart = defineCommand({
   summary: 'Restart nodes with zero downtime',
   details: [
     'Each running node is replaced by a new one with the same image, settings and release, as in ' +
-      '`rollcall deploy`. Files outside volumes are lost.',
+      '`rollcall deploy`. It starts without the files that the old one has written outside its volumes.',
     'Balancers and plain containers, such as a database, restart only when you name them. A plain container ' +
       'stops before it starts again, so it is unavailable in the meantime.',
   ],

@@ -20,7 +20,7 @@ import type { Scheduler } from '../plan/scheduler.ts';
 import { planServices } from '../plan/services.ts';
 import { planTeardown } from '../plan/teardown.ts';
 import { planTraffic } from '../plan/traffic.ts';
-import { keptVolumesText, unusedVolumes } from '../state/volumes/unused.ts';
+import { keptVolumesText, unusedVolumes, withHolders } from '../state/volumes/unused.ts';
 import { containersOf, isSameService, type Workload } from '../state/workload.ts';
 import { all } from '../support/async.ts';
 
@@ -149,8 +149,9 @@ function volumeReport({ desired, observed }: Planning): Step[] {
     ...keys.flatMap((key) => containersOf(key, observed.containers)),
   ];
   if (distinctVolumes(before).length === 0) return [];
-  const report = call('report volumes', async ({ read, progress }) =>
-    progress.print(keptVolumesText(unusedVolumes(before, (await read()).all))),
-  );
+  const report = call('report volumes', async (context) => {
+    const unused = unusedVolumes(before, (await context.read()).all);
+    context.progress.print(keptVolumesText(await withHolders(unused, context)));
+  });
   return [{ operations: [report] }];
 }

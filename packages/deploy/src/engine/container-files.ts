@@ -1,3 +1,5 @@
+import type { EngineContainer } from '../model/engine-container.ts';
+
 /** The paths that differ from a container's image, including their directories. `true` marks those that are new. */
 export type FileChanges = ReadonlyMap<string, boolean>;
 
@@ -25,6 +27,20 @@ export interface ContainerFiles {
   stat(id: string, path: string): Promise<{ readonly size: number; readonly modifiedAt: number } | undefined>;
   /** At least the first 32 bytes of a file, if it has them. */
   head(id: string, path: string): Promise<Buffer>;
+  /** The directory in which the container's command starts. */
+  workingDirectory(id: string): Promise<string>;
   /** Keeps owners, modes and times. @returns whether everything was within `maxBytes` */
   copy(request: FileCopy): Promise<boolean>;
+  /**
+   * A tar archive of some paths, with names that are relative to the container's root.
+   *
+   * @param downloads the paths by the file or directory whose download has them
+   */
+  archive(id: string, downloads: ReadonlyMap<string, readonly string[]>): AsyncIterable<Buffer>;
+  /** Gives a stopped container the name of a kept one. From then on, `Engine.containers` omits it. */
+  keep(id: string, name: string): Promise<void>;
+  /** Makes every start of a stopped container fail. Its files stay readable. */
+  preventStart(id: string): Promise<void>;
+  /** The kept containers of a cluster. On a Swarm, that includes the stopped tasks in its history. */
+  kept(cluster: string): Promise<EngineContainer[]>;
 }

@@ -133,6 +133,7 @@ export interface Engine extends ImageStore {
   canMountRuntime?(source?: string): Promise<boolean>;
   /** The last step of `create` for such a node. It is idempotent. @param source the `runtime` of its spec */
   installRuntime?(id: string, source: string): Promise<void>;
+  /** All but the kept ones, which `files` lists. */
   containers(): Promise<EngineContainer[]>;
   networks(): Promise<EngineNetwork[]>;
   network(name: string): Promise<EngineNetwork | undefined>;

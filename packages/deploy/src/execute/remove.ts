@@ -34,16 +34,16 @@ async function removeStopped(
   context: StepContext,
   discardsLogs = false,
 ): Promise<void> {
-  if (!discardsLogs)
-    await keepLogs(
-      context,
-      stopped.map(({ container }) => container),
-    );
+  const containers = stopped.map(({ container }) => container);
+  // Neither waits for the other, so that a look at the files does not prolong the deploy.
+  const savingLogs = discardsLogs ? undefined : keepLogs(context, containers);
   await all(stopped, async ({ container, how }) => {
-    await context.beforeRemoval?.(container, context);
-    await context.engine.remove(container.id);
+    const isKept =
+      (await Promise.resolve(context.beforeRemoval?.(container, context)).finally(() => savingLogs)) === true;
+    if (!isKept) await context.engine.remove(container.id);
     const before = how && why !== 'rollback' ? `${how} and ` : '';
-    if (why !== undefined) context.progress.done(displayName(container), `${before}removed (${why})`);
+    const after = isKept ? '; its files are kept' : '';
+    if (why !== undefined) context.progress.done(displayName(container), `${before}removed (${why})${after}`);
   });
 }
 

@@ -1,7 +1,7 @@
 /** The one executor: how a step runs, and how it is rolled back. */
 
 import { CliError, isRecoverable } from '../model/errors.ts';
-import { keptVolumesText, unusedVolumes } from '../state/volumes/unused.ts';
+import { keptVolumesText, unusedVolumes, withHolders } from '../state/volumes/unused.ts';
 import { all } from '../support/async.ts';
 import { msg, suggest } from '../support/message.ts';
 import { drainOld, restore, retire } from './displace.ts';
@@ -59,7 +59,8 @@ async function rollBack(
     const { turn, ...alone } = context;
     turn?.report(false);
     await runOperations(operations, { ...alone, watch: await Watch.start([], alone) });
-    const kept = keptVolumesText(unusedVolumes(containers, (await context.read()).all));
+    const unused = unusedVolumes(containers, (await context.read()).all);
+    const kept = keptVolumesText(await withHolders(unused, context));
     return error.withAdvice(outcome, ...kept.split('\n').filter((line) => line !== ''));
   } catch (second) {
     if (!(second instanceof CliError) || second.code === 'CLUSTER_TAKEN_OVER') throw second;

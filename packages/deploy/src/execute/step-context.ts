@@ -29,8 +29,10 @@ export class Journal {
 export interface StepContext extends DeployContext {
   readonly journal: Journal;
   readonly watch: Watch;
-  /** Runs for each stopped container. If it fails, the container stays. */
-  readonly beforeRemoval?: ((container: FoundContainer, context: StepContext) => Promise<void>) | undefined;
+  /** Runs for each stopped container, which is not removed if this fails. @returns true if it is now a kept container */
+  readonly beforeRemoval?:
+    | ((container: FoundContainer, context: StepContext) => Promise<unknown>)
+    | undefined;
   /** Pulls or wraps an unresolved image, once. @returns its ID */
   imageOf(
     container: Pick<DesiredContainer, 'role' | 'spec'> & { readonly imageId: string | undefined },

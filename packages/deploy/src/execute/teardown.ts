@@ -5,8 +5,9 @@ import type { FoundContainer } from '../model/container.ts';
 import { CliError } from '../model/errors.ts';
 import { allContainers, type Cluster } from '../state/cluster.ts';
 import type { DeployContext } from '../state/context.ts';
+import { mounting, removeKeptContainers } from '../state/kept-containers.ts';
 import { removeCopies } from '../state/releases/copies.ts';
-import { type KeptVolume, unusedVolumes } from '../state/volumes/unused.ts';
+import { type KeptVolume, unusedVolumes, withHolders } from '../state/volumes/unused.ts';
 import { all } from '../support/async.ts';
 
 export type VolumeReport = (volume: KeptVolume, outcome: 'kept' | 'deleted' | 'in use') => void;
@@ -23,6 +24,13 @@ export async function removeOneOffs(
   });
 }
 
+/** @param service undefined for all */
+export async function removeKept(service: string | undefined, context: DeployContext): Promise<void> {
+  await removeKeptContainers(context, (kept) =>
+    kept.filter((each) => (service ?? each.service) === each.service),
+  );
+}
+
 export async function removeAllCopies(
   deletesData: boolean,
   { name, engine, progress }: DeployContext,
@@ -35,9 +43,13 @@ export async function removeAllCopies(
 export async function settleVolumes(
   { cluster, report }: { readonly cluster: Cluster; readonly report: VolumeReport },
   doomed: readonly string[],
-  { engine, read }: DeployContext,
+  context: DeployContext,
 ): Promise<void> {
-  for (const volume of unusedVolumes(allContainers(cluster), allContainers(await read()))) {
+  const { engine, read } = context;
+  const unused = unusedVolumes(allContainers(cluster), allContainers(await read()));
+  const deleted = unused.map(({ source }) => source).filter((source) => doomed.includes(source));
+  if (deleted.length > 0) await removeKeptContainers(context, (kept) => mounting(kept, deleted));
+  for (const volume of await withHolders(unused, context)) {
     if (!doomed.includes(volume.source)) report(volume, 'kept');
     else report(volume, (await engine.removeVolume(volume.source)) ? 'deleted' : 'in use');
   }

@@ -172,7 +172,8 @@ export function plainContainers({
 /** Each snapshot is searched many times. */
 const parsedLabels = new WeakMap<object, v.SafeParseResult<typeof labels>>();
 
-function labeledContainers(cluster: string, all: readonly EngineContainer[]): FoundContainer[] {
+/** Selects all containers that a cluster has created for its services and balancers. */
+export function labeledContainers(cluster: string, all: readonly EngineContainer[]): FoundContainer[] {
   const found = all.flatMap((container) => {
     const parsed = parsedLabels.get(container.labels) ?? v.safeParse(labels, container.labels);
     parsedLabels.set(container.labels, parsed);

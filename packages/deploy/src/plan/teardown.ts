@@ -5,7 +5,13 @@ import { otherChange } from '../execute/change.ts';
 import { removeAllHolders } from '../execute/holders.ts';
 import { disconnectApps, removeUnusedNetwork } from '../execute/networks.ts';
 import { call, type Step } from '../execute/steps.ts';
-import { removeAllCopies, removeNetwork, removeOneOffs, settleVolumes } from '../execute/teardown.ts';
+import {
+  removeAllCopies,
+  removeKept,
+  removeNetwork,
+  removeOneOffs,
+  settleVolumes,
+} from '../execute/teardown.ts';
 import type { FoundContainer } from '../model/container.ts';
 import { leavingContainers } from '../model/labels.ts';
 import { DEFINITION_LABEL } from '../model/network-settings.ts';
@@ -41,6 +47,10 @@ export function planTeardown(
     ],
     operations: [
       call('record left data', () => recordLeftData(teardown)),
+      // They hold images, copies and volumes, which later steps delete.
+      ...(teardown.deletesVolumes
+        ? [call('remove kept containers', (context) => removeKept(teardown.service, context))]
+        : []),
       { do: 'together', branches: [steps] },
     ],
     // The next run could not find the volumes of the containers that this one has removed.

@@ -1,13 +1,15 @@
 import { posix } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { CliError, isBelow } from '@rollcall/deploy';
-import type { ContainerFiles, FileChanges, FileCopy } from '@rollcall/deploy/internal';
+import { CLUSTER_LABEL, CliError, type EngineContainer, isBelow } from '@rollcall/deploy';
+import { type ContainerFiles, type FileChanges, type FileCopy, isKept } from '@rollcall/deploy/internal';
 import type { Container, Docker } from '@rollcall/docker';
-import { statusOf } from '@rollcall/docker';
+import { archiveOf, statusOf } from '@rollcall/docker';
 import { type Pack, pack } from 'tar-stream';
 import { eachEntry } from './archive-entries.ts';
 import { callApi } from './call-api.ts';
 import { engineError } from './engine-error.ts';
+import { asContainer } from './inspection.ts';
+import { packPaths } from './partial-archive.ts';
 import { statPath } from './path-stat.ts';
 import type { WithImage } from './temporary-container.ts';
 import { ignoreMissing, withUnstartedContainer } from './temporary-container.ts';
@@ -30,8 +32,16 @@ export class DockerContainerFiles implements ContainerFiles {
   readonly #host: string;
   readonly #withAnyImage: WithImage;
   readonly #find: FindContainer;
+  readonly #stoppedTasks: () => Promise<EngineContainer[]>;
 
-  constructor(docker: Docker, host: string, withAnyImage: WithImage, find: FindContainer) {
+  constructor(
+    docker: Docker,
+    host: string,
+    withAnyImage: WithImage,
+    find: FindContainer,
+    stoppedTasks: () => Promise<EngineContainer[]>,
+  ) {
+    this.#stoppedTasks = stoppedTasks;
     this.#docker = docker;
     this.#host = host;
     this.#withAnyImage = withAnyImage;
@@ -87,6 +97,44 @@ export class DockerContainerFiles implements ContainerFiles {
       ),
     );
     return head;
+  }
+
+  async workingDirectory(id: string): Promise<string> {
+    return (await this.#read(id, (container) => container.inspect()))?.Config.WorkingDir || '/';
+  }
+
+  archive(id: string, downloads: ReadonlyMap<string, readonly string[]>): AsyncIterable<Buffer> {
+    const archive = pack();
+    this.#read(id, (container) => packPaths(container, downloads, archive).then(() => true)).then(
+      (isWhole) =>
+        isWhole ??
+        archive.destroy(new CliError('ENGINE_FAILED', 'the container was removed during the download')),
+      (error: Error) => archive.destroy(error),
+    );
+    return archive;
+  }
+
+  async keep(id: string, name: string): Promise<void> {
+    await this.#attempt(
+      'rename a container',
+      this.#docker.getContainer(id).rename({ name }).catch(ignoreMissing),
+    );
+  }
+
+  /** A container's command cannot be changed, but its runtime cannot mount /proc on a file. */
+  async preventStart(id: string): Promise<void> {
+    const archive = archiveOf({ proc: { content: '', mode: 0o400 } });
+    const writing = this.#docker.getContainer(id).putArchive(archive, { path: '/' });
+    await this.#attempt('write to a container', writing.catch(ignoreMissing));
+  }
+
+  async kept(cluster: string): Promise<EngineContainer[]> {
+    const filters = { label: [`${CLUSTER_LABEL}=${cluster}`] };
+    const [own, tasks] = await Promise.all([
+      this.#attempt('list its containers', this.#docker.listContainers({ all: true, filters })),
+      this.#stoppedTasks(),
+    ]);
+    return [...own.map(asContainer).filter(isKept), ...tasks];
   }
 
   async copy(request: FileCopy): Promise<boolean> {

@@ -27,7 +27,7 @@ import {
   suggest,
   variablesOf,
 } from '@rollcall/deploy';
-import { findRuntimeSource, PIN_IMAGE_LABEL, withoutRuntime } from '@rollcall/deploy/internal';
+import { findRuntimeSource, isKept, PIN_IMAGE_LABEL, withoutRuntime } from '@rollcall/deploy/internal';
 import {
   archiveOf,
   type Docker,
@@ -72,6 +72,7 @@ export class DockerEngine extends DockerImageStore implements Engine {
     this.host,
     (create) => this.withAnyImage(create),
     (id) => this.findContainer(id),
+    () => this.stoppedTasks(),
   );
   readonly processes = new DockerProcesses(this.docker, this.host);
   /** Cached by image ID and by whether the root filesystem is read-only. */
@@ -91,7 +92,11 @@ export class DockerEngine extends DockerImageStore implements Engine {
 
   async containers(): Promise<EngineContainer[]> {
     const all = await this.ask('list its containers', this.docker.listContainers({ all: true }));
-    return all.map(asContainer);
+    return all.map(asContainer).filter((each) => !isKept(each));
+  }
+
+  protected async stoppedTasks(): Promise<EngineContainer[]> {
+    return [];
   }
 
   protected async findContainer(id: string): ReturnType<FindContainer> {

@@ -14,6 +14,7 @@ import {
   type Recipe,
   variablesOf,
 } from '@rollcall/deploy';
+import { isKept } from '@rollcall/deploy/internal';
 import {
   archiveOf,
   type Docker,
@@ -315,15 +316,16 @@ export class DockerImageStore implements ImageStore {
     return await this.ask('inspect a container', this.docker.getContainer(id).inspect(), [404]);
   }
 
-  /** The newest container of an image, other than an auxiliary one, that has these labels. */
+  /** The newest container of an image, other than an auxiliary or a kept one, that has these labels. */
   async #containerOf(
     imageId: string,
     labels: Readonly<Record<string, string>> = {},
   ): Promise<InspectedContainer | undefined> {
     const all = await this.ask('list its containers', this.docker.listContainers({ all: true }));
     const found = all.find(
-      ({ ImageID, Labels }) =>
+      ({ ImageID, Labels, Names }) =>
         ImageID === imageId &&
+        !isKept({ name: Names[0]?.slice(1) ?? '' }) &&
         !isAuxiliary(Labels ?? {}) &&
         Object.entries(labels).every(([name, value]) => Labels?.[name] === value),
     );

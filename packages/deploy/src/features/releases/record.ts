@@ -7,6 +7,7 @@ import { differences } from '../../model/differences.ts';
 import { isReleaseName, releaseName } from '../../model/release-name.ts';
 import { allDependencies, countOf } from '../../plan/changes.ts';
 import type { Cluster } from '../../state/cluster.ts';
+import { expireKeptContainers } from '../../state/kept-containers.ts';
 import { clearPending, pendingRelease } from '../../state/pending.ts';
 import { removeCopies, reportStoredFiles } from '../../state/releases/copies.ts';
 import type { History } from '../../state/releases/history.ts';
@@ -115,7 +116,10 @@ export class NextRelease {
       ? current
       : await record(cluster, this.#history, this.#number, provenance, targets);
     await clearPending(cluster);
-    await pinReleases(cluster, this.#history, this.#progress);
+    await Promise.all([
+      pinReleases(cluster, this.#history, this.#progress),
+      isCurrent || expireKeptContainers(cluster, this.#history.releases, this.#progress),
+    ]);
     if (!isCurrent) await this.#history.pruneImages(containers.flatMap(({ spec }) => spec?.image ?? []));
     const mounted = copiesOf(containers);
     const replaced = [...copiesOf(this.#containers)].filter(([volume]) => !mounted.has(volume));

@@ -1,4 +1,7 @@
-/** Tells an app's data from the other files that its container has written. It does no I/O. */
+/**
+ * Guesses which of the files that a container has written are an app's data. That decides only what a plan warns about,
+ * because the container is kept in any case. It does no I/O.
+ */
 
 import { posix } from 'node:path';
 import type { FileChanges } from '../../engine/container-files.ts';
@@ -6,9 +9,10 @@ import { isBelow } from '../../model/mounts.ts';
 
 /**
  * What makes a file data: `marker` and `upload` are data by their paths. `late` is if it was written after the app's
- * start, and any file is if it has a database's signature. `configuration` is not, but a new volume receives it.
+ * start, and any file is if it has a database's signature. `transient` is in a directory for temporary files.
+ * `configuration` is not data, but a new volume receives it.
  */
-const HINTS = ['marker', 'database', 'upload', 'late', 'unknown', 'configuration'] as const;
+const HINTS = ['marker', 'database', 'upload', 'late', 'unknown', 'transient', 'configuration'] as const;
 
 export interface Candidate {
   readonly path: string;
@@ -34,10 +38,17 @@ const SYSTEM = new RegExp(
     (usr/(local/)?)?(lib(64)?|libexec|include) usr/share/(doc|man|fonts|icons|locale|mime|pixmaps|zoneinfo)
     var/lib/(apt|dpkg|rpm|dnf|nginx|apache2|php|postfix|clamav)`)}(/|$)`,
 );
+/** Any program may keep its temporary files and its state in these. */
+const SHARED = /^\/(tmp|var\/(tmp|cache|log)|(root|home\/[^/]+|run\/rollcall\/home)\/\.[^/]+)\//;
+/** The databases in these are not the app's. */
+const PROFILE = directory('(google-)?chrom(e|ium) libreoffice \\.(pki|mozilla)');
+/** Apps also store their uploads below these. */
+const WORK = '[._]*te?mp \\.(next(?!/standalone)|nuxt|output|svelte-kit)';
+const WORK_DIRECTORIES = new RegExp(directory(WORK), 'gi');
 const TRANSIENT =
-  directory(`[._]*te?mp ([^/]*[._-]|__py)?caches?_* logs? (flask_)?sessions? storage/(framework|debugbar)
-  node_modules (site|dist)-packages (?<!/(media|uploads)/.*)vendor go/pkg thumb(nail)?s (google-)?chrom(e|ium) libreoffice matplotlib nltk_data
-  \\.(next(?!/standalone)|nuxt|output|svelte-kit|npm|yarn|pnpm-store|bun|deno|bundle|gem|m2|gradle|cargo|nuget|dotnet|venv|git|pm2|pki|mozilla)`);
+  directory(`${WORK} ([^/]*[._-]|__py)?caches?_* logs? (flask_)?sessions? storage/(framework|debugbar)
+  node_modules (site|dist)-packages (?<!/(media|uploads)/.*)vendor go/pkg thumb(nail)?s matplotlib nltk_data
+  \\.(npm|yarn|pnpm-store|bun|deno|bundle|gem|m2|gradle|cargo|nuget|dotnet|venv|git|pm2)`);
 const TRANSIENT_FILE =
   /(\.(log(\.[\w-]+)*|pid|sock|lock|tmp|pyc)|-(shm|journal)|\/(celerybeat-schedule[^/]*|\.coverage|core)|cache\.(db|sqlite3?)(-wal)?)$/i;
 const CODE =
@@ -54,7 +65,7 @@ const DATABASE_NAME = extension('(db|sqlite)3?(-wal)? duckdb rdb mdb bolt');
 const MARKER = /\/(PG_VERSION|ibdata1|WiredTiger|MANIFEST-\d+|appendonly\.aof[^/]*|segments_[\da-z]+)$/;
 const JSON_DATABASE = /\/db\.json$/;
 /** An image may bring these, but they hold no code. */
-const DEDICATED = /^\/var\/lib\/.|\/(([\w-]*[._])?data|storage|instance|sqlite)$/i;
+const DEDICATED = /^\/var\/lib\/.|\/(([\w-]*[._])?data|storage|instance|sqlite|[._]*te?mp)$/i;
 
 /** The offsets and bytes of SQLite and its write-ahead log, Redis, H2, DuckDB, Bolt and LMDB. */
 const SIGNATURES = [
@@ -75,20 +86,32 @@ export function hasDatabaseSignature(head: Buffer): boolean {
 }
 
 export const isDocument = (path: string) => DOCUMENT.test(path);
-export const isWithin = (path: string, outer: string) => outer === '/' || isBelow(`${path}/`, outer);
+/** Whether a path belongs to the app only if it is below the app's working directory. */
+export const isOutsideApp = (path: string) => SYSTEM.test(path) || SHARED.test(path);
 
-/**
- * @param skipped the mounts, and the paths that the user has declared disposable
- * @returns the most likely first
- */
-export function findCandidates(changes: FileChanges, skipped: readonly string[]): Candidate[] {
-  const directories = new Set([...changes.keys()].map(posix.dirname));
-  const paths = [...changes.keys()].filter(
+/** @returns the most likely first */
+export function findCandidates(
+  written: readonly string[],
+  changes: FileChanges,
+  workingDirectory: string,
+): Candidate[] {
+  const isInWorkingDirectory = (path: string) => isBelow(path, workingDirectory);
+  const possible = written.filter(
     (path) =>
-      !directories.has(path) &&
-      !(SYSTEM.test(path) || TRANSIENT.test(path) || TRANSIENT_FILE.test(path)) &&
-      !skipped.some((each) => isWithin(path.replace(/-wal$/, ''), each)),
+      !(PROFILE.test(path) || TRANSIENT_FILE.test(path)) &&
+      (!SYSTEM.test(path) || isInWorkingDirectory(path)),
   );
+  const isInApp = (path: string) => isInWorkingDirectory(path) || !SHARED.test(path);
+  const isTransient = (path: string) => TRANSIENT.test(isInApp(path) ? withoutWorkDirectories(path) : path);
+  const paths = possible.filter((path) => !isTransient(path));
+  const transient = possible
+    .filter((path) => isTransient(path) && isInApp(path) && !isDocument(path))
+    .flatMap((path): Candidate[] => {
+      // Search indexes and caches have the markers of a database too.
+      const isCache = TRANSIENT.test(path.replace(WORK_DIRECTORIES, '')) && !DATABASE_NAME.test(path);
+      const hint = (!isCache && databaseHint(path)) || (CODE.test(path) ? undefined : 'transient');
+      return hint ? [{ path, hint }] : [];
+    });
   const inImage = (path: string): string =>
     changes.get(path) && path !== '/' ? inImage(posix.dirname(path)) : path;
   const built = new Set(paths.filter((path) => ASSET.test(path)).map(inImage));
@@ -98,13 +121,29 @@ export function findCandidates(changes: FileChanges, skipped: readonly string[])
       const hint = hintOf(path, built.has(inImage(path)));
       return hint ? [{ path, hint }] : [];
     })
+    .concat(transient)
     .sort((a, b) => rank(a) - rank(b) || (a.hint === 'upload' ? -1 : 1) * (a.path.length - b.path.length));
+}
+
+/** `tmp/uploads` and `.output/public` hold an app's files, unlike `uploads/tmp`. */
+function withoutWorkDirectories(path: string): string {
+  const start = [UPLOAD_DIRECTORY, /\/(public|storage)(?=\/)/]
+    .map((pattern) => path.search(pattern))
+    .find((index) => index >= 0);
+  return start === undefined
+    ? path
+    : path.slice(0, start).concat('/').replace(WORK_DIRECTORIES, '') + path.slice(start + 1);
+}
+
+function databaseHint(path: string): Candidate['hint'] | undefined {
+  if (MARKER.test(path) || JSON_DATABASE.test(path)) return 'marker';
+  return DATABASE_NAME.test(path) ? 'database' : undefined;
 }
 
 /** @param isBuilt scripts, styles or pages were written next to it */
 function hintOf(path: string, isBuilt: boolean): Candidate['hint'] | undefined {
-  if (MARKER.test(path) || JSON_DATABASE.test(path)) return 'marker';
-  if (DATABASE_NAME.test(path)) return 'database';
+  const database = databaseHint(path);
+  if (database) return database;
   const other = isBuilt ? undefined : 'configuration';
   if (/\/(\.[^/]*|index\.(html|php))$/.test(path)) return other;
   const isAsset = isBuilt && ASSET_DIRECTORY.test(path);

@@ -18,6 +18,7 @@ async function locations(...written: string[]) {
   const container = foundContainer('s1');
   const files: Partial<ContainerFiles> = {
     changes: async () => changes,
+    workingDirectory: async () => '/usr/lib/shop',
     stat: async (_, path) => ({
       size: 1,
       modifiedAt: container.createdAt.getTime() + (marks.get(path) === '+' ? 3_600_000 : 1_000),
@@ -46,6 +47,16 @@ it.each([
   [['/app/static/pictures|/a.jpg+'], ['files /app/static/pictures']],
   [['/srv|/photos/2026/01/a.jpg'], ['files /srv/photos']],
   [['/run/rollcall|/home/.notes/store!'], ['database /run/rollcall/home/.notes']],
+  [['/app/tmp|/db.sqlite3!', '/app/tmp|/pids/server'], ['database /app/tmp']],
+  [['/app|/.tmp/data.db!'], ['database /app/.tmp']],
+  [['/app|/cache/store!'], ['database /app/cache']],
+  [['/app|/logs/audit.sqlite!'], ['database /app/logs']],
+  [['/app/node_modules/.prisma/client|/dev.db!'], ['database /app/node_modules/.prisma/client/dev.db']],
+  [['/app|/tmp/pg/PG_VERSION'], ['database /app/tmp/pg']],
+  [['/usr/lib/shop|/shop.db!'], ['database /usr/lib/shop/shop.db']],
+  [['/app/.output/public|/uploads/a.txt'], ['files /app/.output/public/uploads']],
+  [['/app/.output/public|/avatar.png'], ['files /app/.output/public/avatar.png']],
+  [['/app/tmp|/uploads/a.bin'], ['files /app/tmp/uploads']],
 ])('finds the data in %j', async (written, expected) => {
   expect(await locations(...written)).toEqual(expected);
 });
@@ -61,6 +72,9 @@ it.each([
   ],
   ['/app|/celerybeat-schedule!', '/app|/http_cache.sqlite!', '/root|/.pki/nssdb/cert9.db!', '/tmp|/a.db!'],
   ['/app|/Thumbs.db', '/app|/__pycache__/a.pyc', '/app|/data/model.bin'],
+  ['/app/public|/uploads/tmp/a.jpg', '/app|/node_modules/editor/uploads/a.png', '/tmp|/uploads/a.jpg'],
+  ['/app/tmp|/cache/bootsnap/a', '/app|/.cache/index/segments_1', '/app|/.config/chromium/Default/Cookies!'],
+  ['/root|/.cache/pip/http.db!', '/var/cache|/fonts.db!', '/usr/lib|/sysimage/rpm/rpmdb.sqlite!'],
 ])('raises no alarm for %s', async (...written) => {
   expect(await locations(...written)).toEqual([]);
 });

@@ -5,14 +5,16 @@ import type { ContainerFiles } from '../../engine/container-files.ts';
 import type { Engine } from '../../engine/engine.ts';
 import type { FoundContainer } from '../../model/container.ts';
 import { isBelow } from '../../model/mounts.ts';
-import { secretPath } from '../../state/secrets.ts';
 import { all } from '../../support/async.ts';
 import type { Candidate, Location } from './candidates.ts';
-import { findCandidates, hasDatabaseSignature, isDocument, isWithin, locate } from './candidates.ts';
+import { findCandidates, hasDatabaseSignature, isDocument, isOutsideApp, locate } from './candidates.ts';
+import { isWithin, mountedPaths, writtenPaths } from './written.ts';
 
 /** Each file costs up to two requests to the engine. */
 const FILES_MAX = 96;
 const ALIKE_MAX = 6;
+/** Many apps have a cache, whose files would otherwise slow every deploy down. */
+const TRANSIENT_MAX = 8;
 const AT_ONCE = 8;
 /** What an app writes this soon after its start may be part of that start. */
 const STARTUP_MS = 120_000;
@@ -24,16 +26,10 @@ export interface Examined {
   readonly locations: readonly Location[];
   /** Other files that it has written, and that may be data in an unknown format. */
   readonly written: readonly string[];
+  /** How many paths it has written in all. */
+  readonly writtenCount: number;
   /** The files with a database's signature. */
   readonly databases: readonly string[];
-}
-
-export function mountedPaths({ mounts, spec }: FoundContainer): string[] {
-  return [
-    ...mounts.map(({ path }) => path),
-    ...Object.keys({ ...spec?.volumes, ...spec?.tmpfs, ...spec?.extras?.mountedFiles }),
-    ...Object.keys(spec?.secrets ?? {}).map(secretPath),
-  ];
 }
 
 /** @returns undefined if its files are out of reach */
@@ -46,7 +42,9 @@ export async function examine(
   const { id, createdAt } = container;
   const changes = await files.changes(id);
   if (!changes) return undefined;
-  const listed = findCandidates(changes, [...mountedPaths(container), ...disposable]);
+  const paths = writtenPaths(changes, [...mountedPaths(container), ...disposable]);
+  const workingDirectory = paths.some(isOutsideApp) ? await files.workingDirectory(id) : '/';
+  const listed = findCandidates(paths, changes, workingDirectory);
   const candidates = listed.filter(({ hint }) => hint !== 'configuration');
   const { startedAt = createdAt } = candidates.some(({ hint }) => hint === 'late')
     ? await engine.life(id)
@@ -66,14 +64,18 @@ export async function examine(
       );
     if (hint === 'upload' || (hint === 'late' && isLate)) return [locate(path, 'files', changes)];
     if (isDocument(path)) return [];
-    written.push(path);
+    if (hint !== 'transient') written.push(path);
     if (hint !== 'marker' && !hasDatabaseSignature(await files.head(id, path))) return [];
     databases.push(path);
     return [locate(path, 'database', changes)];
   };
 
   const found: Location[] = [];
-  let rest = withoutAlike(candidates);
+  const distinct = withoutAlike(candidates);
+  let rest = [
+    ...distinct.filter(({ hint }) => hint !== 'transient'),
+    ...distinct.filter(({ hint }) => hint === 'transient').slice(0, TRANSIENT_MAX),
+  ];
   for (let count = 0; rest.length > 0 && count < FILES_MAX; count += AT_ONCE) {
     found.push(...(await all(rest.slice(0, AT_ONCE), judge)).flat());
     rest = rest.slice(AT_ONCE).filter(({ path }) => !found.some((each) => isWithin(path, each.path)));
@@ -91,9 +93,14 @@ export async function examine(
     .map(({ path }): Location => ({ kind: 'files', path, isLoose: true }));
   const locations = outermost.map((each) => ({
     ...each,
-    files: candidates.map(({ path }) => path).filter((path) => isBelow(path, each.path)),
+    files: candidates
+      .filter(
+        ({ path, hint }) => isBelow(path, each.path) && (hint !== 'transient' || databases.includes(path)),
+      )
+      .map(({ path }) => path),
   }));
-  return { container, disposable, locations: [...locations, ...siblings], written, databases };
+  const writtenCount = paths.length;
+  return { container, disposable, locations: [...locations, ...siblings], written, writtenCount, databases };
 }
 
 const groupOf = (path: string) => `${posix.dirname(path)}/*${posix.extname(path)}`;

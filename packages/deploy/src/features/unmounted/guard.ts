@@ -14,9 +14,10 @@ import type { DeployContext } from '../../state/context.ts';
 import { all } from '../../support/async.ts';
 import type { Examined } from './examine.ts';
 import { examine } from './examine.ts';
-import { keepCopy } from './keep.ts';
+import { keepContainer } from './keep-container.ts';
+import { keepCopy } from './keep-copy.ts';
 import { aroundMoves, findMoves, movedLocations, withMovedVolumes } from './moves.ts';
-import { bypassedVolumeRisks, lossRisks, relocationRisks, unreadRisks } from './risks.ts';
+import { bypassedVolumeRisks, lossRisks, oversizeRisks, relocationRisks, unreadRisks } from './risks.ts';
 
 /** A command plans again after it has shipped its images, from the same snapshot. */
 const examinations = new WeakMap<Cluster['all'], Map<string, Promise<Examined | CliError | undefined>>>();
@@ -70,6 +71,7 @@ export async function guardUnmountedData(
       !result || result instanceof CliError ? unreadRisks(container, result, desired) : [],
     ),
     ...(await lossRisks(examined.map(withoutMoved), desired, files)),
+    ...(await oversizeRisks(examined, files)),
     ...moves.flatMap(relocationRisks),
     ...(
       await all(
@@ -78,9 +80,8 @@ export async function guardUnmountedData(
       )
     ).flat(),
   ];
-  if (risks.length + moves.length === 0) return planned;
   // The app has kept writing since the plan.
-  const beforeRemoval = async ({ id }: FoundContainer, step: StepContext) => {
+  const copyData = async ({ id }: FoundContainer, step: StepContext) => {
     const suspect = suspects.find(({ container }) => container.id === id);
     if (!suspect) return;
     const found = [await read(suspect.container), suspect.result].find(
@@ -88,10 +89,21 @@ export async function guardUnmountedData(
     );
     if (found) await keepCopy(withoutMoved(found), files, step);
   };
+  const beforeRemoval = async (container: FoundContainer, step: StepContext) => {
+    await copyData(container, step);
+    const { spec, compose, isByHand } = container;
+    const disposable = disposableOf(container);
+    // Compose would count a kept container as one of its service.
+    if (!runsApp(container) || spec?.readOnly || compose || isByHand || disposable.includes('/'))
+      return false;
+    const earlier = examined.find((each) => each.container.id === container.id);
+    return await keepContainer(container, earlier ?? { disposable }, files, step);
+  };
+  if (risks.length + moves.length === 0) return { ...planned, beforeRemoval };
   // A scheduler removes its containers by itself, so theirs are copied while they run.
   const operations = suspects
     .filter(({ container }) => placement.scheduler?.owns(container))
-    .map(({ container }) => call('keep files', (step) => beforeRemoval(container, step)));
+    .map(({ container }) => call('keep files', (step) => copyData(container, step)));
   const moving = moves.length > 0 ? withMovedVolumes(desired, moves) : desired;
   const { steps, changes } =
     moves.length > 0
@@ -115,10 +127,12 @@ function removedContainers(
       ));
   return [...observed.containers, ...observed.leaving]
     .filter((each) => ids.has(each.id) || isRescheduled(each))
-    .filter(
-      ({ role, state, spec }) =>
-        role !== 'balancer' && state !== 'created' && !(spec?.isBuiltIn || spec?.isJob || spec?.app),
-    );
+    .filter((each) => runsApp(each) && !each.spec?.isJob);
+}
+
+/** Whether it has run one of the user's programs. */
+function runsApp({ role, state, spec }: FoundContainer): boolean {
+  return role !== 'balancer' && state !== 'created' && !(spec?.isBuiltIn || spec?.app);
 }
 
 function removedIn(steps: readonly Step[]): string[] {

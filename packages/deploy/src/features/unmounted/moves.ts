@@ -18,6 +18,7 @@ import type { DesiredApp, Failure, ReleaseRecord } from '../../plan/desired.ts';
 import type { Planning } from '../../plan/planning.ts';
 import type { Cluster } from '../../state/cluster.ts';
 import { readCluster } from '../../state/cluster.ts';
+import { mounting, removeKeptContainers } from '../../state/kept-containers.ts';
 import { markPending, NO_RELEASE, pendingRelease } from '../../state/pending.ts';
 import { serviceContainers } from '../../state/workload.ts';
 import { all } from '../../support/async.ts';
@@ -26,10 +27,10 @@ import { dataVolumes } from '../backups/spec.ts';
 import { contentOf } from '../recovery/presence.ts';
 import { RUNS_RELEASE } from '../releases/transaction.ts';
 import type { Location } from './candidates.ts';
-import { isWithin, pathsOf, volumePathFor } from './candidates.ts';
+import { pathsOf, volumePathFor } from './candidates.ts';
 import type { Examined } from './examine.ts';
-import { mountedPaths } from './examine.ts';
-import { createKeptVolume } from './keep.ts';
+import { createKeptVolume } from './keep-copy.ts';
+import { isWithin, mountedPaths } from './written.ts';
 
 /** On a volume that was created for a move. Its value lists the containers that had the files. */
 const MOVED_LABEL = 'rollcall.moved-from';
@@ -235,6 +236,7 @@ async function requireEmpty(
       ({ labels, mounts }) => TEMPORARY_LABEL in labels && mounts.some((each) => each.source === source),
     );
     await all(leftovers, ({ id }) => engine.remove(id));
+    await removeKeptContainers(context, (kept) => mounting(kept, [source]));
     await engine.removeVolume(source);
     await engine.volumes.ensure(volumes?.find(({ name }) => name === source) ?? { name: source });
   }

@@ -6,6 +6,7 @@ import type { Engine } from '../../engine/engine.ts';
 import { execProgram } from '../../engine/exec-program.ts';
 import type { FoundContainer, Spec } from '../../model/container.ts';
 import type { CliError } from '../../model/errors.ts';
+import { KEPT_LIMIT_TEXT, KEPT_LIMITS } from '../../model/kept-containers.ts';
 import { shortId } from '../../model/kept-name.ts';
 import type { Risk } from '../../model/risk.ts';
 import { riskyChanges } from '../../model/risk.ts';
@@ -14,12 +15,12 @@ import { all } from '../../support/async.ts';
 import { abbreviate, INLINE_ITEMS_MAX } from '../../support/message.ts';
 import { dataVolumes } from '../backups/spec.ts';
 import type { Location } from './candidates.ts';
-import { isWithin, volumePathFor } from './candidates.ts';
+import { volumePathFor } from './candidates.ts';
 import type { Examined } from './examine.ts';
-import { mountedPaths } from './examine.ts';
-import { KEPT_BYTES_MAX, KEPT_SIZE_TEXT, printablePath } from './keep.ts';
+import { KEPT_BYTES_MAX, KEPT_SIZE_TEXT, printablePath } from './keep-copy.ts';
 import type { Move } from './moves.ts';
 import { belongsIn, movedLocations } from './moves.ts';
+import { isWithin, mountedPaths, TEMPORARY_HOME } from './written.ts';
 
 /** One risk for each service. */
 export async function lossRisks(
@@ -55,6 +56,26 @@ export async function lossRisks(
       ...((isTooLarge || isMissed) && { needsConsent: true }),
     };
   });
+}
+
+/** For the files in an unknown format, if the containers are too large to be kept. */
+export async function oversizeRisks(examined: readonly Examined[], files: ContainerFiles): Promise<Risk[]> {
+  const unsure = examined.filter(({ locations, written }) => locations.length === 0 && written.length > 0);
+  if (unsure.length === 0) return [];
+  const writers = examined.filter(({ writtenCount }) => writtenCount > 0);
+  const sizes = await all(writers, ({ container }) => files.writtenBytes(container.id));
+  if (sizes.reduce((sum, each) => sum + each, 0) <= KEPT_LIMITS.bytes) return [];
+  const services = abbreviate([...new Set(unsure.flatMap(({ container }) => container.service ?? []))]);
+  const paths = abbreviate([...new Set(unsure.flatMap(({ written }) => written).map(printablePath))]);
+  return [
+    {
+      kind: 'change',
+      text: `${services} may lose ${paths}: the replaced containers have written more outside their volumes than the ${KEPT_LIMIT_TEXT} that Rollcall keeps`,
+      advice: [
+        'Mount a volume at the directories that you need. If you need none of these files, list them under x-rollcall.disposable.',
+      ],
+    },
+  ];
 }
 
 /** Only the user can tell whether the new release looks there. */
@@ -140,7 +161,6 @@ function adviceFor(
   ];
 }
 
-const TEMPORARY_HOME = '/run/rollcall/home';
 /** Prints each mount in its arguments for which that directory has a namesake with content, and then the namesake. */
 const FIND_BYPASSED = `for mount; do rest=$mount; while [ "$rest" != "\${rest#*/}" ]; do rest=\${rest#*/}; path=${TEMPORARY_HOME}/$rest
   [ "$(realpath "$path")" = "$path" ] && [ -n "$(ls -A "$path")" ] && echo "$mount:$path"; done; done 2> /dev/null`;

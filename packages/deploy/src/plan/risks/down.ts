@@ -1,3 +1,4 @@
+import type { KeptContainer } from '../../model/kept-containers.ts';
 import { isAnonymous } from '../../model/mounts.ts';
 import { type Risk, riskyChanges } from '../../model/risk.ts';
 import { allContainers } from '../../state/cluster.ts';
@@ -8,13 +9,16 @@ import { removedBy, vacatedVolumes } from '../teardown.ts';
 import { mountName } from './data.ts';
 
 /** The risks of `rollcall down`. For a local cluster from `rollcall up`, only deleted data counts. */
-export function downRisks(teardown: Teardown): Risk[] {
+export function downRisks(teardown: Teardown, kept: readonly KeptContainer[] = []): Risk[] {
   const { cluster, service, deletesVolumes } = teardown;
   const releases = teardown.history.releases.length;
   const [all, removed, unused] = [allContainers(cluster), removedBy(teardown), vacatedVolumes(teardown)];
-  const deletions = (deletesVolumes ? unused : []).map(
-    (volume): Risk => ({ kind: 'deletion', text: `${volumeText(volume)} will be deleted with all its data` }),
-  );
+  const { length } = kept.filter((each) => (service ?? each.service) === each.service);
+  const texts = [
+    ...unused.map((volume) => `${volumeText(volume)} will be deleted with all its data`),
+    ...(length > 0 ? [`the kept files of ${counted(length, 'replaced container')} will be deleted`] : []),
+  ];
+  const deletions = (deletesVolumes ? texts : []).map((text): Risk => ({ kind: 'deletion', text }));
   if (cluster.engine.isLocal && !cluster.hasAppFile && !all.some(({ spec }) => spec?.isFromFile))
     return deletions;
   const services = [...new Set(removed.flatMap((each) => each.service ?? []))];

@@ -4,9 +4,9 @@ import { isWritableCopy } from '../../model/copies.ts';
 import { CliError } from '../../model/errors.ts';
 import type { Progress } from '../../support/progress.ts';
 
-/** What programs write alongside their code or configuration, and can write again. */
+/** What programs write alongside their code or configuration, and can write again. Databases and uploads never are. */
 const REGENERATED =
-  /(^|\/)(__pycache__|node_modules|vendor|\.?venv|\.next|\.?cache|tmp|storage\/framework)\/|\.(pyc|pid|lock|log)$/;
+  /^(?!.*(\.(db|sqlite)3?$|tmp\/uploads\/))(.*\/)?(__pycache__|node_modules|vendor|\.?venv|\.next|\.?cache|tmp|storage\/framework)\/|\.(pyc|pid|lock|log)$/;
 
 async function storedFile(volume: string, engine: Engine): Promise<string | undefined> {
   return isWritableCopy(volume) ? await engine.hostFiles.writtenFile(volume, REGENERATED) : undefined;

@@ -1,10 +1,15 @@
 import { displayName, type FoundContainer } from '../../model/container.ts';
+import { shortId } from '../../model/kept-name.ts';
 import { distinctVolumes, isAnonymous, type Mount } from '../../model/mounts.ts';
+import type { Cluster } from '../cluster.ts';
+import { mounting, readKeptContainers } from '../kept-containers.ts';
 
 /** A volume that a command has left on the engine. */
 export interface KeptVolume extends Mount {
   /** The nodes that had it mounted. */
   readonly nodes: readonly string[];
+  /** The IDs of the kept containers that mount it. */
+  readonly holders?: readonly string[];
 }
 
 /** The volumes that containers had before a command, and that none has after it. */
@@ -23,6 +28,14 @@ export function unusedVolumes(
     }));
 }
 
+export async function withHolders(
+  volumes: readonly KeptVolume[],
+  cluster: Pick<Cluster, 'name' | 'engine'>,
+): Promise<KeptVolume[]> {
+  const kept = volumes.length > 0 ? await readKeptContainers(cluster) : [];
+  return volumes.map((each) => ({ ...each, holders: mounting(kept, [each.source]).map(({ id }) => id) }));
+}
+
 /** The volumes that the user manages. */
 export function externalVolumes(containers: readonly FoundContainer[]): string[] {
   return containers.flatMap(({ spec }) => spec?.extras?.externalVolumes ?? []);
@@ -35,5 +48,9 @@ export function keptVolumesText(volumes: readonly KeptVolume[]): string {
   const reuse = volumes.some(isAnonymous)
     ? 'To reuse an anonymous volume, mount it with `-v NAME:PATH`, or as an external volume in a Compose file. '
     : '';
-  return `These volumes are kept:\n${lines.join('')}${reuse}To delete a volume, run \`docker volume rm NAME\`.\n`;
+  const holders = [...new Set(volumes.flatMap((each) => each.holders ?? []).map(shortId))].join(' ');
+  const first =
+    holders &&
+    `First run \`docker rm ${holders}\`, which also deletes the files that were kept outside the volumes.\n`;
+  return `These volumes are kept:\n${lines.join('')}${reuse}To delete a volume, run \`docker volume rm NAME\`.\n${first}`;
 }

@@ -36,6 +36,7 @@ import { SwarmStore } from './store.ts';
 import { taskHealth } from './task-health.ts';
 import { taskLog } from './task-logs.ts';
 import {
+  asContainer,
   IMAGE_LABEL,
   labelOf,
   nodeName,
@@ -262,13 +263,21 @@ export class SwarmEngine extends DockerEngine {
     return local ? super.stdout(local, options) : timedStdout(this.#remoteLog(id), this.host, options);
   }
 
+  protected override async stoppedTasks(): Promise<EngineContainer[]> {
+    const state = await this.lastState();
+    return state.tasks
+      .filter((task) => stateOf(task) === 'exited' && task.Status.ContainerStatus?.ContainerID)
+      .filter(({ Spec }) => labelOf(Spec, PREFIX_LABEL))
+      .map((task) => asContainer(this.api.cluster, task, state));
+  }
+
   protected override async findContainer(id: string): ReturnType<FindContainer> {
     const local = this.#containerId(id);
     if (local) return await super.findContainer(local);
     const task = this.#tasks.get(id);
     const remote = task?.Status.ContainerStatus?.ContainerID;
     const host = (await this.lastState()).hosts.find((each) => each.id === task?.NodeID);
-    const engine = remote && host && stateOf(task) === 'running' && (await this.engineOf?.(host));
+    const engine = remote && host && host.state !== 'down' && (await this.engineOf?.(host));
     return remote && engine instanceof DockerEngine ? { docker: engine.docker, id: remote } : undefined;
   }
 

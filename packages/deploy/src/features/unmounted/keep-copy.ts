@@ -1,4 +1,4 @@
-/** Keeps a copy of the data that would be removed with a container. */
+/** Copies recognized data into a volume. Unlike a kept container, that does not expire, and survives a container prune. */
 
 import type { ContainerFiles } from '../../engine/container-files.ts';
 import type { StepContext } from '../../execute/step-context.ts';
@@ -9,7 +9,7 @@ import type { Cluster } from '../../state/cluster.ts';
 import { abbreviate } from '../../support/message.ts';
 import { pathsOf } from './candidates.ts';
 import type { Examined } from './examine.ts';
-import { mountedPaths } from './examine.ts';
+import { mountedPaths } from './written.ts';
 
 /** On the volumes with such copies. Its value is the cluster's name. */
 const KEPT_LABEL = 'rollcall.kept-files';
