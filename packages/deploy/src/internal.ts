@@ -35,7 +35,7 @@ export { BUSYBOX } from './model/own-images.ts';
 export { PIN_IMAGE_LABEL } from './model/pins.ts';
 export { publicHttpPort } from './model/service-names.ts';
 export { timedAppLines } from './state/app-lines.ts';
-export { readKeptContainers } from './state/kept-containers.ts';
+export { readKeptContainers, readRemovable } from './state/kept-containers.ts';
 export { isSelected } from './state/log-query.ts';
 export { readWithMarkers } from './state/markers.ts';
 export { plainMemoryProblems } from './state/out-of-memory.ts';

@@ -1,8 +1,10 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { ContainerdHost } from './containerd-host.ts';
+import { HubMirror } from './hub-mirror.ts';
 import { withName } from './named.ts';
-import { openSmallApp, type SmallApp } from './small-app.ts';
+import { HTTPD, openSmallApp, type SmallApp } from './small-app.ts';
 
 // The tests build on each other.
 let app: SmallApp;
@@ -96,7 +98,7 @@ test('more than the limit is marked, and does not displace the other containers'
   await inWeb('truncate -s 3G model.bin');
   expect(await deploy()).toMatch(/web may lose \/app\/model\.bin.*need confirmation.*exit 1\n$/s);
   const output = await deploy({ options: '--yes' });
-  expect(output).toMatch(/are deleted, because Rollcall keeps at most 2 GB.*exit 0\n$/s);
+  expect(output).toMatch(/are deleted, because .* limits \(2 GB.*exit 0\n$/s);
   expect(output).not.toContain('its files are kept');
   expect(await keptNodes()).toEqual(before);
 });
@@ -125,11 +127,30 @@ test('down keeps the files, and down --volumes deletes them', async () => {
   await inWeb('echo last > /tmp/last');
   const output = await app.rollcall('down --yes');
   expect(output).toMatch(/outside volumes are kept: see `rollcall files.*exit 0\n$/s);
-  expect(output).toMatch(/_data .*First run `docker rm [\da-f]{12} [\da-f]{12}`/s);
+  expect(output).toMatch(/_data .*run `docker rm [\da-f]{12} [\da-f]{12}`/s);
   expect(await app.rollcall('files web')).toContain('/tmp/last\n');
 
   expect(await app.rollcall('down --volumes')).toMatch(/kept files of 4 replaced containers.*exit 1\n$/s);
   expect(await app.rollcall('down --volumes --yes')).toMatch(/exit 0\n$/);
   const left = await withName(app.stage.docker, app.name);
   expect(left.filter((each) => /^container|rollcall-(release|kept)/.test(each))).toEqual([]);
+});
+
+test('on the containerd image store, the files outlast a rebuild of their image and an image prune', async () => {
+  const images = ['rollcall/haproxy', 'rollcall/runtime'];
+  const host = await ContainerdHost.start(app.stage, images, await HubMirror.start(app.stage));
+  const options = ['--ready-limit', '600', '--watch', '0'];
+  const build = (release: number) => host.build('shop', `${HTTPD}\nENV VERSION=${release}`);
+  await build(1);
+  await host.rollcall('up', '--image', 'shop', '--nodes', '2', ...options);
+  await host.docker('exec', 'rollcall-s1', 'sh', '-c', 'echo rows > /app/state');
+  await build(2);
+  await host.rollcall('deploy', 'shop', ...options);
+  await host.docker('image', 'prune', '--all', '--force');
+
+  const [{ id }, ...others] = JSON.parse(await host.rollcall('files', '--json'));
+  expect(others).toEqual([]);
+  await expect(host.docker('start', id)).rejects.toThrow(/proc/);
+  await host.rollcall('files', id, '--output', join(app.terminal.directory, 'containerd.tar'));
+  expect(await app.terminal.run('tar -xOf containerd.tar app/state')).toBe('rows\n');
 });

@@ -110,6 +110,35 @@ test("the uploads of a Swarm's tasks are marked, and move into a new volume from
   expect(await app.succeed('exec web -- cat /uploads/0.jpg /uploads/1.jpg')).toContain('photo0\nphoto1\n');
 }, 1_500_000);
 
+test('on a Swarm, the files of replaced tasks on every host and of a plain container can be downloaded', async () => {
+  const app = await openApp(UPLOADS);
+  const store = {
+    image: 'rollcall/webapp',
+    entrypoint: ['sh', '-c', 'trap exit TERM; echo rows > /tmp/state; sleep 86400 & wait'],
+    healthcheck: { disable: true },
+    'x-rollcall': { plain: true },
+  };
+  const deploy = async (VERSION: string) => {
+    const environment = { VERSION };
+    await app.configure({}, { services: { web: { environment }, store: { ...store, environment } } });
+    await app.succeed('deploy --watch 0');
+  };
+  await deploy('1');
+  for (const machine of machines.all) {
+    const filters = ['-f', 'label=rollcall.service=web', '-f', 'label=rollcall.role'];
+    const task = (await machine.docker('ps', '-q', ...filters)).trim();
+    await machine.docker('exec', task, 'sh', '-c', `echo ${machine.name} > /tmp/state`);
+  }
+  await deploy('2');
+
+  const contents: string[] = [];
+  for (const [id] of (await app.succeed('files')).matchAll(/^[\da-z]{12}(?= +(web|store) )/gm)) {
+    const output = await app.succeed(`files ${id} -o files.tar --force && tar -xOf files.tar tmp/state`);
+    contents.push(/^(\w+)\nexit 0/m.exec(output)?.[1] ?? output);
+  }
+  expect(contents.sort()).toEqual(['one', 'rows', 'two']);
+}, 1_500_000);
+
 test('on a Swarm, commands cause no alerts, and a lost host is one problem until it returns', async () => {
   const [app, inbox] = await Promise.all([openApp(WEB_ONLY), WebhookInbox.open(stage)]);
   await app.configure(

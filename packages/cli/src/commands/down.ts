@@ -13,7 +13,7 @@ export const down = defineCommand({
     'Only the containers and networks that Rollcall created are removed. Containers added with `rollcall add`' +
       ' keep running, your images are kept, and so are your volumes unless you pass --volumes. The releases, ' +
       'the logs of removed containers and the history of `rollcall stats` are deleted.',
-    'The files that containers have written outside their volumes stay in `rollcall files`, unless you pass --volumes.',
+    'The files that containers have written outside their volumes stay in `rollcall files`, unless you pass --volumes. Those of tasks on a Swarm are deleted.',
     'With --service, the command drains and removes the nodes of that service and releases its routes. To ' +
       'keep the routes, use `rollcall scale 0 --service NAME` instead.',
     'With --preview, the command removes that preview, and always deletes its volumes.',

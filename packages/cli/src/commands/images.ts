@@ -104,9 +104,13 @@ const SAVE_AGAIN = msg`Create the archive with ${suggest('images save FILE')} of
 async function remove(file: string | undefined, host: CommandHost): Promise<void> {
   if (file !== undefined) throw new CliError('USAGE', '`images remove` takes no file');
   const engine = await host.connect();
-  const [all, containers] = await Promise.all([engine.images(), engine.containers()]);
+  const [all, containers, kept = []] = await Promise.all([
+    engine.images(),
+    engine.containers(),
+    engine.files?.kept(),
+  ]);
   const names = ownNames(all);
-  const users = dependentContainers(names, all, containers);
+  const users = dependentContainers(names, all, [...containers, ...kept]);
   if (users.length > 0) {
     throw new CliError('IMAGE_IN_USE', `Rollcall's images are in use by containers: ${users.join(', ')}`, {
       advice: msg`Remove clusters with ${suggest('down')}, and other containers with \`docker rm\`.`,

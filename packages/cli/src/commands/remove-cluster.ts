@@ -24,7 +24,7 @@ import {
   suggest,
   type Teardown,
 } from '@rollcall/deploy';
-import { missingProblems, readKeptContainers } from '@rollcall/deploy/internal';
+import { missingProblems, readRemovable } from '@rollcall/deploy/internal';
 import { certificatesVolume } from '@rollcall/drivers';
 import { type ChangeOptions, change } from './change.ts';
 import type { CommandHost } from './command.ts';
@@ -48,7 +48,7 @@ export async function removeCluster(
   await rejectComposeCluster(found);
   const { name, engine } = found;
   const networks = await ownNetworks(engine, name);
-  const kept = volumes ? await readKeptContainers(found) : [];
+  const kept = volumes ? await readRemovable(found) : [];
   const remains = [...allContainers(found), ...networks, ...pinsOf(found), ...kept];
   if (remains.length === 0 && pendingRelease(found) === undefined) {
     host.stderr.write([`there is no cluster "${name}"`, ...otherClusters(found), ''].join('\n'));
@@ -74,7 +74,7 @@ export async function removeCluster(
       return;
     if (service === undefined) host.stdout.write(`${name} is down\n`);
     else reportService(service, [...new Set([...routed, ...plain, ...missing])], found, host);
-    if (service === undefined && (await readKeptContainers(found)).length > 0)
+    if (service === undefined && (await readRemovable(found)).length > 0)
       host.print(
         msg`Files that were written outside volumes are kept: see ${suggest('files')}. To delete them, run ${suggest('down --volumes')}.\n`,
       );

@@ -105,7 +105,8 @@ function clusterRemoval(
       changes: releases > 0 ? [otherChange('delete', 'history', counted(releases, 'release'))] : [],
       operations: [
         call('clear pending', clearPending),
-        call('remove copies', (context) => removeAllCopies(deletesVolumes, context)),
+        // An earlier `down` has kept some for the files in them, and this one would not list those.
+        call('remove copies', (context) => removeAllCopies(deletesVolumes && containers.length > 0, context)),
         call('discard history', () => history.discard()),
       ],
     },

@@ -1,7 +1,7 @@
 /** Finds and removes a cluster's kept containers. */
 
 import { isRecoverable } from '../model/errors.ts';
-import { type KeptContainer, parseKeptRecord } from '../model/kept-containers.ts';
+import { isExpired, type KeptContainer, parseKeptRecord } from '../model/kept-containers.ts';
 import { labeledContainers } from '../model/labels.ts';
 import { all } from '../support/async.ts';
 import type { Progress } from '../support/progress.ts';
@@ -26,14 +26,16 @@ export async function readKeptContainers({ name, engine }: Place): Promise<KeptC
   return kept.sort((a, b) => b.keptAt.getTime() - a.keptAt.getTime());
 }
 
-/** @param select chooses among those that Rollcall has kept, which excludes a Swarm's tasks @returns its choice */
+/** Those that Rollcall has kept and may remove, which excludes a Swarm's tasks. */
+export async function readRemovable(place: Place): Promise<KeptContainer[]> {
+  return (await readKeptContainers(place)).filter(({ bytes }) => bytes !== undefined);
+}
+
 export async function removeKeptContainers(
   place: Place,
   select: (kept: readonly KeptContainer[]) => readonly KeptContainer[],
-): Promise<readonly KeptContainer[]> {
-  const chosen = select((await readKeptContainers(place)).filter(({ bytes }) => bytes !== undefined));
-  await all(chosen, ({ id }) => place.engine.remove(id));
-  return chosen;
+): Promise<void> {
+  await all(select(await readRemovable(place)), ({ id }) => place.engine.remove(id));
 }
 
 /** Removes the containers whose releases have left the history. A failure is only a warning. */
@@ -42,9 +44,8 @@ export async function expireKeptContainers(
   releases: readonly { readonly number: number }[],
   progress?: Progress,
 ): Promise<void> {
-  const oldest = Math.min(...releases.map(({ number }) => number));
-  // What ran before the first release goes with that.
-  await removeKeptContainers(place, (kept) => kept.filter(({ release }) => (release || 1) < oldest)).catch(
+  const numbers = releases.map(({ number }) => number);
+  await removeKeptContainers(place, (kept) => kept.filter((each) => isExpired(each, numbers))).catch(
     (error: unknown) => {
       if (!isRecoverable(error)) throw error;
       progress?.warn(`could not remove the kept containers of earlier releases: ${error.message}`);

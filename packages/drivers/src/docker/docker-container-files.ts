@@ -128,8 +128,8 @@ export class DockerContainerFiles implements ContainerFiles {
     await this.#attempt('write to a container', writing.catch(ignoreMissing));
   }
 
-  async kept(cluster: string): Promise<EngineContainer[]> {
-    const filters = { label: [`${CLUSTER_LABEL}=${cluster}`] };
+  async kept(cluster?: string): Promise<EngineContainer[]> {
+    const filters = { label: [cluster === undefined ? CLUSTER_LABEL : `${CLUSTER_LABEL}=${cluster}`] };
     const [own, tasks] = await Promise.all([
       this.#attempt('list its containers', this.#docker.listContainers({ all: true, filters })),
       this.#stoppedTasks(),

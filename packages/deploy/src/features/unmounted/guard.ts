@@ -11,6 +11,7 @@ import type { Around, CheckedPlan, Plan } from '../../plan/planning.ts';
 import type { Placement } from '../../plan/scheduler.ts';
 import type { Cluster } from '../../state/cluster.ts';
 import type { DeployContext } from '../../state/context.ts';
+import { History } from '../../state/releases/history.ts';
 import { all } from '../../support/async.ts';
 import type { Examined } from './examine.ts';
 import { examine } from './examine.ts';
@@ -89,6 +90,11 @@ export async function guardUnmountedData(
     );
     if (found) await keepCopy(withoutMoved(found), files, step);
   };
+  let history: Promise<History> | undefined;
+  const currentRelease = async () => {
+    history ??= History.read(context);
+    return (await history).current?.number ?? 0;
+  };
   const beforeRemoval = async (container: FoundContainer, step: StepContext) => {
     await copyData(container, step);
     const { spec, compose, isByHand } = container;
@@ -96,8 +102,8 @@ export async function guardUnmountedData(
     // Compose would count a kept container as one of its service.
     if (!runsApp(container) || spec?.readOnly || compose || isByHand || disposable.includes('/'))
       return false;
-    const earlier = examined.find((each) => each.container.id === container.id);
-    return await keepContainer(container, earlier ?? { disposable }, files, step);
+    const { writtenCount = 0 } = examined.find((each) => each.container.id === container.id) ?? {};
+    return await keepContainer(container, { files, disposable, writtenCount, currentRelease }, step);
   };
   if (risks.length + moves.length === 0) return { ...planned, beforeRemoval };
   // A scheduler removes its containers by itself, so theirs are copied while they run.

@@ -10,48 +10,52 @@ import {
   KEPT_LIMITS,
   keptContainerName,
 } from '../../model/kept-containers.ts';
-import { allContainers } from '../../state/cluster.ts';
-import { removeKeptContainers } from '../../state/kept-containers.ts';
+import { readRemovable } from '../../state/kept-containers.ts';
 import { all } from '../../support/async.ts';
-import type { Examined } from './examine.ts';
 import { FEW_PATHS, hasContent, mountedPaths, writtenPaths } from './written.ts';
 
+const LIMITS_TEXT = `${KEPT_LIMIT_TEXT}, ${KEPT_LIMITS.count} containers, or ${KEPT_LIMITS.images} images of a service in one release`;
+
+interface Keeping {
+  readonly files: ContainerFiles;
+  readonly disposable: readonly string[];
+  /** How many paths the plan has found. The container has kept writing since. */
+  readonly writtenCount: number;
+  /** The number of the current release, which the container's own lacks if that release did not change it. */
+  currentRelease(): Promise<number>;
+}
+
 /**
- * `writtenCount` is from the plan, and the container has kept writing since.
- *
- * @returns whether it is kept
+ * @returns whether the container is kept
  * @throws CliError `ENGINE_FAILED`, in which case the container must stay
  */
 export async function keepContainer(
   container: FoundContainer,
-  { disposable, writtenCount = 0 }: Pick<Examined, 'disposable'> & Partial<Pick<Examined, 'writtenCount'>>,
-  files: ContainerFiles,
+  { files, disposable, writtenCount, currentRelease }: Keeping,
   context: StepContext,
 ): Promise<boolean> {
-  const { id, node } = container;
+  const { id, spec } = container;
   const { name, engine, progress } = context;
   // Listing the changes takes as long as a walk through the whole image.
   if (writtenCount <= FEW_PATHS && !(await hasWritten(container, disposable, files))) return false;
-  const [bytes, policy] = await Promise.all([files.writtenBytes(id), engine.setRestartPolicy(id, 'no')]);
+  const [bytes, policy, current] = await Promise.all([
+    files.writtenBytes(id),
+    engine.setRestartPolicy(id, 'no'),
+    currentRelease(),
+  ]);
   // Another command may have removed a worker that has finished its job.
   if (policy === undefined) return false;
-  // A container that no release has changed has the number of an earlier one.
-  const release = Math.max(...[container, ...allContainers(context)].map(({ spec }) => spec?.release ?? 0));
+  const release = Math.max(spec?.release ?? 0, current);
   await files.keep(id, keptContainerName(container, name, { release, keptAt: new Date(), bytes }));
-  const dropped = await removeKeptContainers(context, beyondLimits);
-  for (const each of dropped) {
-    const text = `the files that ${each.node} wrote outside its volumes in release ${each.release} are deleted, because Rollcall keeps at most ${KEPT_LIMIT_TEXT} and ${KEPT_LIMITS.count} containers for an app`;
-    if (each.release === release) progress.warn(`${text}.`);
+  const [kept] = await Promise.all([readRemovable(context), seal(container, files, context)]);
+  const dropped = beyondLimits(kept);
+  await all(dropped, async (each) => {
+    await engine.remove(each.id);
+    const text = `the files that ${each.node} wrote outside its volumes in release ${each.release} are deleted, because the kept containers exceed their limits (${LIMITS_TEXT})`;
+    if (each.id === id) progress.warn(`${text}.`);
     else progress.note(text);
-  }
-  if (dropped.some((each) => each.id === id)) return false;
-  await seal(container, files, context).catch((error: unknown) => {
-    if (!isRecoverable(error)) throw error;
-    progress.warn(
-      `${node} is kept for its files, but \`docker start\` could still start it: ${error.message}`,
-    );
   });
-  return true;
+  return kept.some((each) => each.id === id && !dropped.includes(each));
 }
 
 /** A container whose files cannot be read counts as one that has written. */
@@ -72,8 +76,18 @@ async function hasWritten(
 }
 
 /** People start all containers after an outage, and this one would be a second writer of its volumes. */
-async function seal({ id, networks }: FoundContainer, files: ContainerFiles, { engine }: StepContext) {
-  await files.preventStart(id);
-  // Podman does not remove a network that a stopped container has.
-  await all(networks, (network) => engine.disconnect(network, id));
+async function seal(
+  { id, node, networks }: FoundContainer,
+  files: ContainerFiles,
+  { engine, progress }: StepContext,
+): Promise<void> {
+  try {
+    await files.preventStart(id);
+    // Podman does not remove a network that a stopped container has.
+    const removable = networks.filter((network) => !['host', 'none'].includes(network));
+    await all(removable, (network) => engine.disconnect(network, id));
+  } catch (error) {
+    if (!isRecoverable(error)) throw error;
+    progress.warn(`${node} is kept for its files, and must not be started: ${error.message}`);
+  }
 }

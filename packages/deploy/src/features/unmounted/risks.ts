@@ -72,7 +72,7 @@ export async function oversizeRisks(examined: readonly Examined[], files: Contai
       kind: 'change',
       text: `${services} may lose ${paths}: the replaced containers have written more outside their volumes than the ${KEPT_LIMIT_TEXT} that Rollcall keeps`,
       advice: [
-        'Mount a volume at the directories that you need. If you need none of these files, list them under x-rollcall.disposable.',
+        'Mount a volume for these files, or for the large ones. If you do not need these files, list them under x-rollcall.disposable.',
       ],
     },
   ];

@@ -2,6 +2,7 @@ import type { KeptContainer } from '../../model/kept-containers.ts';
 import { isAnonymous } from '../../model/mounts.ts';
 import { type Risk, riskyChanges } from '../../model/risk.ts';
 import { allContainers } from '../../state/cluster.ts';
+import { mounting } from '../../state/kept-containers.ts';
 import type { KeptVolume } from '../../state/volumes/unused.ts';
 import { abbreviate, counted } from '../../support/message.ts';
 import type { Teardown } from '../desired.ts';
@@ -13,7 +14,13 @@ export function downRisks(teardown: Teardown, kept: readonly KeptContainer[] = [
   const { cluster, service, deletesVolumes } = teardown;
   const releases = teardown.history.releases.length;
   const [all, removed, unused] = [allContainers(cluster), removedBy(teardown), vacatedVolumes(teardown)];
-  const { length } = kept.filter((each) => (service ?? each.service) === each.service);
+  const holders = mounting(
+    kept,
+    unused.map(({ source }) => source),
+  );
+  const { length } = kept.filter(
+    (each) => (service ?? each.service) === each.service || holders.includes(each),
+  );
   const texts = [
     ...unused.map((volume) => `${volumeText(volume)} will be deleted with all its data`),
     ...(length > 0 ? [`the kept files of ${counted(length, 'replaced container')} will be deleted`] : []),

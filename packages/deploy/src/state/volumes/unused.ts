@@ -50,7 +50,6 @@ export function keptVolumesText(volumes: readonly KeptVolume[]): string {
     : '';
   const holders = [...new Set(volumes.flatMap((each) => each.holders ?? []).map(shortId))].join(' ');
   const first =
-    holders &&
-    `First run \`docker rm ${holders}\`, which also deletes the files that were kept outside the volumes.\n`;
-  return `These volumes are kept:\n${lines.join('')}${reuse}To delete a volume, run \`docker volume rm NAME\`.\n${first}`;
+    holders && `\`docker rm ${holders}\`, which deletes the files that these containers have kept, and then `;
+  return `These volumes are kept:\n${lines.join('')}${reuse}To delete a volume, run ${first}\`docker volume rm NAME\`.\n`;
 }
