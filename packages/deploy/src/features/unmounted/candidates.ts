@@ -79,7 +79,9 @@ const SIGNATURES = [
   [16, '\xde\xc0\xef\xbe'],
 ] as const;
 
-export function hasDatabaseSignature(head: Buffer): boolean {
+export function hasDatabaseSignature(path: string, head: Buffer): boolean {
+  // NeDB and its like store lines of JSON.
+  if (path.endsWith('.db') && head.toString('latin1', 0, 2) === '{"') return true;
   return SIGNATURES.some(
     ([offset, bytes]) => head.toString('latin1', offset, offset + bytes.length) === bytes,
   );

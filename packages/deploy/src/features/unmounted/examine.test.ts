@@ -5,12 +5,12 @@ import type { Engine } from '../../engine/engine.ts';
 import { foundContainer } from '../../model/test-containers.ts';
 import { examine } from './examine.ts';
 
-/** In a path, `|` follows the part that the image has. A `!` after it marks an SQLite file, and `+` one written an hour later. */
+/** In a path, `|` follows the part that the image has. A `!` after it marks an SQLite file, `{` JSON, and `+` a file written an hour later. */
 async function locations(...written: string[]) {
   const changes = new Map<string, boolean>();
   const marks = new Map<string, string>();
   for (const each of written) {
-    const file = each.replace(/[|!+]/g, '');
+    const file = each.replace(/[|!+{]/g, '');
     marks.set(file, each.slice(-1));
     for (let path = file; path !== '/'; path = posix.dirname(path))
       changes.set(path, path.length > each.indexOf('|'));
@@ -23,7 +23,8 @@ async function locations(...written: string[]) {
       size: 1,
       modifiedAt: container.createdAt.getTime() + (marks.get(path) === '+' ? 3_600_000 : 1_000),
     }),
-    head: async (_, path) => Buffer.from(marks.get(path) === '!' ? 'SQLite format 3\0' : 'text'),
+    head: async (_, path) =>
+      Buffer.from({ '!': 'SQLite format 3\0', '{': '{"id":1}' }[marks.get(path) ?? ''] ?? 'text'),
   };
   const found = await examine(
     container,
@@ -49,6 +50,7 @@ it.each([
   [['/run/rollcall|/home/.notes/store!'], ['database /run/rollcall/home/.notes']],
   [['/app/tmp|/db.sqlite3!', '/app/tmp|/pids/server'], ['database /app/tmp']],
   [['/app|/.tmp/data.db!'], ['database /app/.tmp']],
+  [['/app|/.tmp/localDiskDb/note.db{'], ['database /app/.tmp/localDiskDb']],
   [['/app|/cache/store!'], ['database /app/cache']],
   [['/app|/logs/audit.sqlite!'], ['database /app/logs']],
   [['/app/node_modules/.prisma/client|/dev.db!'], ['database /app/node_modules/.prisma/client/dev.db']],
@@ -71,7 +73,7 @@ it.each([
     '/var/www/storage|/oauth.key',
   ],
   ['/app|/celerybeat-schedule!', '/app|/http_cache.sqlite!', '/root|/.pki/nssdb/cert9.db!', '/tmp|/a.db!'],
-  ['/app|/Thumbs.db', '/app|/__pycache__/a.pyc', '/app|/data/model.bin'],
+  ['/app|/Thumbs.db', '/app|/__pycache__/a.pyc', '/app|/data/model.bin', '/app|/tmp/manifest{'],
   ['/app/public|/uploads/tmp/a.jpg', '/app|/node_modules/editor/uploads/a.png', '/tmp|/uploads/a.jpg'],
   ['/app/tmp|/cache/bootsnap/a', '/app|/.cache/index/segments_1', '/app|/.config/chromium/Default/Cookies!'],
   ['/root|/.cache/pip/http.db!', '/var/cache|/fonts.db!', '/usr/lib|/sysimage/rpm/rpmdb.sqlite!'],

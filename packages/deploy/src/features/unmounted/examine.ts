@@ -65,7 +65,7 @@ export async function examine(
     if (hint === 'upload' || (hint === 'late' && isLate)) return [locate(path, 'files', changes)];
     if (isDocument(path)) return [];
     if (hint !== 'transient') written.push(path);
-    if (hint !== 'marker' && !hasDatabaseSignature(await files.head(id, path))) return [];
+    if (hint !== 'marker' && !hasDatabaseSignature(path, await files.head(id, path))) return [];
     databases.push(path);
     return [locate(path, 'database', changes)];
   };
