@@ -224,7 +224,7 @@ test('with three managers, the first is cut off and returns at the cost of its r
   expectOnlyInFlight(harmed, cutAt);
 });
 
-test('a database whose host boots without a Swarm leader is reported by ps, and started by the reboot job', async () => {
+test('a database whose host boots without a Swarm leader is reported by ps, and started by `restart db`', async () => {
   await untilSwarmIsWhole();
   const starts = await app.succeed('exec db -- cat /data/starts');
   // The others are only paused, because containers that restart together may swap addresses.
@@ -249,7 +249,7 @@ test('a database whose host boots without a Swarm leader is reported by ps, and 
   await untilSwarmIsWhole();
   await hosts.untilAllServe();
   expect(await app.succeed('ps')).toMatch(/Docker could not start it: .*retry with `rollcall restart db`/);
-  await runRebootJob();
+  await app.succeed('restart db');
   expect(await app.succeed('exec db -- cat /data/starts')).toBe(`start\n${starts}`);
   await app.succeed('deploy');
 });

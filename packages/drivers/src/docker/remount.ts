@@ -34,7 +34,9 @@ export function withVolumes(
       { IPAMConfig, Links, DriverOpts, Aliases: Aliases?.filter((alias) => alias !== shortId) },
     ] as const;
   });
-  const isFirst = ([network]: readonly [string, unknown]) => network === HostConfig.NetworkMode;
+  // On a Swarm, the mode is not one of the container's networks.
+  const first = networks.find(([network]) => network === HostConfig.NetworkMode) ?? networks[0];
+  const isFirst = (network: unknown) => network === first;
   return {
     options: {
       ...Config,

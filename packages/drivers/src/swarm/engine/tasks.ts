@@ -119,6 +119,6 @@ function common(cluster: string, template: TaskTemplate, instance: Parameters<ty
   };
 }
 
-function slotOf({ ServiceID, Slot, NodeID }: Task): string {
+export function slotOf({ ServiceID, Slot, NodeID }: Task): string {
   return `${ServiceID}.${Slot || NodeID}`;
 }
