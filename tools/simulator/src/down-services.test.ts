@@ -43,7 +43,9 @@ describe('a stopped database', () => {
     stopEverything(simulation);
     const { code, stdout } = await simulation.run({ line: 'upgrade' });
     expect([code, stdout]).toEqual(['NODE_DOWN', '']);
-    expect(simulation.transcript).toMatch(/shop runs without db.*start it with `(npx )?rollcall restart db`/s);
+    expect(simulation.transcript).toMatch(
+      /shop runs without db.*start it with `(npx )?rollcall restart db`/s,
+    );
     await simulation.succeed('restart db');
     await expectNoAlarm(simulation);
   });
