@@ -35,14 +35,17 @@ it('loads PostgreSQL functions that rely on the search path, and connects nowher
   await sql(`create extension unaccent; create function f(text) returns text language sql immutable as 'select unaccent($1)';
     create table t(n text, s text generated always as (f(n)) stored);
     insert into t values ('é'), ('CREATE SCHEMA x;'), ('DROP TABLE public.calls;');
-    create extension dblink; create table calls(n int);
+    create extension dblink; create unlogged table calls(n int);
     create materialized view remote as select dblink_exec('host=127.0.0.1 user=postgres', 'insert into calls values (1)')`);
   await node.run('fetch', await node.backUp(), '/to');
   expect(await sql('select count(*) from calls')).toBe('1');
   await sql('truncate t');
   await node.run('load', '/to');
   expect(await sql('select s from t')).toBe('e\nCREATE SCHEMA x;\nDROP TABLE public.calls;');
-  expect(await node.shell('cat /rollcall/state/record.json')).toContain('2 tables in 1 database');
+  expect(await node.shell('cat /rollcall/state/record.json')).toMatch(/2 tables in 1 database.* 4 of 4 rows/);
+  expect((await node.run('compare', '/to')).summary).toBe('the server has 4 of 4 rows');
+  await sql('truncate t, calls');
+  await expect(node.run('compare', '/to')).rejects.toThrow(/DATA_LOST.*0 of 4 rows/);
 
   // The rows of a table that cannot be created must not run as SQL.
   await node.shell("sed -i 's/^    n text,/    n absent,/' /to/db.sql");
@@ -57,6 +60,7 @@ it('loads MariaDB grants on what was dropped later, and runs no event in the tes
   await sql(
     `CREATE TABLE gone (n int); CREATE TABLE notes (a int, b int); INSERT INTO notes VALUES (1, 2);
     CREATE USER analyst IDENTIFIED BY 'secret'; GRANT SELECT ON gone TO analyst; GRANT SELECT (a, b) ON notes TO analyst;
+    CREATE TABLE sessions ENGINE=MEMORY SELECT * FROM seq_1_to_9;
     DROP TABLE gone; ALTER TABLE notes DROP b; CREATE EVENT wipe ON SCHEDULE EVERY 1 SECOND DO DELETE FROM notes`,
     'root',
   );
@@ -66,7 +70,7 @@ it('loads MariaDB grants on what was dropped later, and runs no event in the tes
     expect.stringContaining("'b'"),
   ]);
   expect(await sql('SELECT a FROM notes', 'analyst')).toBe('1');
-  expect(await node.shell('cat /rollcall/state/record.json')).toContain('1 with rows');
+  expect(await node.shell('cat /rollcall/state/record.json')).toMatch(/2 with rows.* 1 of 1 row/);
 
   await node.shell("sed -i 's/^LOCK TABLES .notes./DO absent(); &/' /to/db.sql");
   await expect(node.run('load', '/to')).rejects.toThrow('LOAD_FAILED');
@@ -76,8 +80,8 @@ it('loads MariaDB grants on what was dropped later, and runs no event in the tes
 
 it("backs up MariaDB with a random root password and a routine of root's", async () => {
   // MySQL, and MariaDB before 11.3, have no such privilege.
-  const init =
-    'CREATE FUNCTION twice(n int) RETURNS int DETERMINISTIC RETURN 2 * n; REVOKE SHOW CREATE ROUTINE ON shop.* FROM app;';
+  const init = `CREATE FUNCTION twice(n int) RETURNS int DETERMINISTIC RETURN 2 * n; REVOKE SHOW CREATE ROUTINE ON shop.* FROM app;
+    CREATE USER reporter; GRANT SELECT ON shop.* TO reporter; CREATE TABLE s (n int); CREATE DEFINER = reporter VIEW r AS SELECT n FROM s;`;
   const live = await start('mysql', { ...SHOP, MARIADB_RANDOM_ROOT_PASSWORD: '1' }, init);
   await live.sql(
     "CREATE TABLE t AS SELECT 21 n; CREATE VIEW v AS SELECT twice(n) FROM t; CREATE PROCEDURE own()\nSELECT 'a\\\\b'",

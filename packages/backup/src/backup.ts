@@ -2,10 +2,12 @@
 import { rm, stat, writeFile } from 'node:fs/promises';
 import { SCHEDULE_DIRECTORY } from '@rollcall/backend';
 import { REQUESTED_FILE } from '@rollcall/schedule';
+import { unlessCollapsed } from './comparison/collapse.ts';
 import { type BackupConfig, FILES_DIRECTORY, STATE_DIRECTORY } from './config.ts';
 import { BackupError, hasCode } from './errors.ts';
 import { checkContent, checkOrigin, ownIdentity } from './lineage.ts';
 import { isAwaited, withLock } from './lock.ts';
+import type { Chunks } from './program.ts';
 import { readRecord, updateRecord } from './record.ts';
 import { CACHE_DIRECTORY } from './repository/access.ts';
 import { findDamage, withdrawUnlessWhole } from './repository/integrity.ts';
@@ -13,13 +15,14 @@ import type { Restic } from './repository/restic.ts';
 import { applyRetention } from './repository/retention.ts';
 import { saveDump, saveFiles, type Target } from './repository/save.ts';
 import { filesTag, listSnapshots, type StoredSnapshot, tagsOf } from './repository/snapshots.ts';
-import { recordingFailure, removeScratch, testIfDue } from './restore-test/run.ts';
+import { makeScratch, recordingFailure, removeScratch, testIfDue } from './restore-test/run.ts';
 import type { Reason, Result } from './results.ts';
 import { filesIn, ignoreMissing, surveyVolumes } from './sources/files.ts';
 import { databaseOf, dumpName } from './sources/kinds.ts';
 import { otherVolumes } from './sources/other-volumes.ts';
 import { rejectNewDamage, removeCopies, surveySqlite } from './sources/sqlite.ts';
 import { sqliteWarnings } from './sources/sqlite-files.ts';
+import { shortage } from './space.ts';
 
 /** This covers a database that is restarting. */
 const CONNECT_WAIT_MS = 15_000;
@@ -57,6 +60,7 @@ export async function backUp(
         await writeFile(`${SCHEDULE_DIRECTORY}/${REQUESTED_FILE}`, '');
       throw error;
     } finally {
+      await removeScratch();
       await freeSpace();
     }
   });
@@ -74,9 +78,10 @@ async function backUpAlone(
   const earlier = all.filter((each) => each.service === service);
   const [latest] = earlier;
   if (latest && !force) checkOrigin(identity, latest);
+  const guarded = latest?.lineage === identity.lineage && !force ? latest : undefined;
   const startedAt = performance.now();
-  const { content, warnings, damaged, save } = await openSource(config, signal);
-  if (latest?.lineage === identity.lineage && !force) await rejectNewDamage(restic, latest.id, damaged);
+  const { content, warnings, damaged, save } = await openSource(config, signal, guarded);
+  if (guarded) await rejectNewDamage(restic, guarded.id, damaged);
   // Each kind measures its content in its own way, but an empty source is empty in all of them.
   if (latest && !force && (latest.kind === source.kind || content === 'none'))
     checkContent(identity, latest, content);
@@ -141,12 +146,25 @@ async function saveOtherVolumes({ source }: BackupConfig, target: Target): Promi
   return files && (await saveFiles(target, files)).id;
 }
 
-async function openSource(config: BackupConfig, signal: AbortSignal) {
+/** @param latest the snapshot with which a custom dump is compared */
+async function openSource(config: BackupConfig, signal: AbortSignal, latest: StoredSnapshot | undefined) {
   const options = { signal, failure: 'DUMP_FAILED' } as const;
   const database = databaseOf(config.source, options);
   if (database) {
     await database.connect(CONNECT_WAIT_MS);
-    const save = (target: Target) => saveDump(target, dumpName(config), database.dump());
+    const isCompared = config.source.kind === 'custom' && latest?.kind === 'custom';
+    const save = (target: Target) => {
+      const [name, dump] = [dumpName(config), database.dump()];
+      if (!isCompared) return saveDump(target, name, dump);
+      const measure = async (each: Chunks) => database.measure(each, await makeScratch());
+      const measureLatest = async () => {
+        // It may be copied to the disk.
+        const lack = shortage(STATE_DIRECTORY, latest.bytes);
+        if (lack) throw lack;
+        return await measure(target.restic.stream(['dump', '--no-lock', latest.id, `/${name}`]));
+      };
+      return saveDump(target, name, unlessCollapsed(dump, latest, { measure, measureLatest }));
+    };
     return { ...(await database.survey()), damaged: [], save };
   }
   const files =

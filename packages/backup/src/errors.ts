@@ -15,6 +15,8 @@ export const BACKUP_ERRORS = {
   DUMP_FAILED: 'the dump failed',
   INCOMPLETE: 'some files could not be read',
   LOAD_FAILED: 'the snapshot could not be loaded',
+  DATA_LOST: 'the dump was loaded without an error, but most of its data is missing',
+  NOT_COMPARED: 'the restored data could not be dumped for a comparison with the snapshot',
   BAD_FILE: 'the file cannot be used',
   FOREIGN_HISTORY: 'the latest snapshot is from another server, or of data that this server no longer has',
   BECAME_EMPTY: 'the service has become empty since its latest snapshot',

@@ -31,12 +31,12 @@ export async function adopt(latest?: Snapshot, restored?: Snapshot): Promise<voi
 
 export function checkOrigin({ origin, follows }: Identity, latest: StoredSnapshot): void {
   if (latest.origin !== origin && latest.id !== follows)
-    throw new BackupError('FOREIGN_HISTORY', nameOf(latest));
+    throw new BackupError('FOREIGN_HISTORY', snapshotName(latest));
 }
 
 export function checkContent({ lineage }: Identity, latest: StoredSnapshot, content: Content): void {
   if (latest.lineage === lineage && CONTENTS.indexOf(content) < CONTENTS.indexOf(latest.content))
-    throw new BackupError('BECAME_EMPTY', nameOf(latest));
+    throw new BackupError('BECAME_EMPTY', snapshotName(latest));
 }
 
 async function store(identity: Identity): Promise<Identity> {
@@ -45,4 +45,4 @@ async function store(identity: Identity): Promise<Identity> {
 }
 
 const randomId = () => randomBytes(6).toString('hex');
-const nameOf = ({ id, time }: StoredSnapshot) => `${id.slice(0, 8)} of ${time}`;
+export const snapshotName = ({ id, time }: Pick<Snapshot, 'id' | 'time'>) => `${id.slice(0, 8)} of ${time}`;

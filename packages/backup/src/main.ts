@@ -19,7 +19,7 @@ import { observe } from './rehearsal/observe.ts';
 import { prepareAccess } from './repository/access.ts';
 import { Restic } from './repository/restic.ts';
 import { findSnapshot, list, verify } from './repository/snapshots.ts';
-import { fetchSnapshot, loadDump } from './restore.ts';
+import { compareDump, fetchSnapshot, loadDump } from './restore.ts';
 import { REASONS, type Result, type Subcommand } from './results.ts';
 import { watchingSpace } from './space.ts';
 import { swapCommand } from './swap/command.ts';
@@ -27,7 +27,7 @@ import { exportLive, exportSnapshot } from './transfer/export.ts';
 import { receive } from './transfer/receive.ts';
 
 const USAGE =
-  'expected verify, list, backup, hold, unlock, restic ARGUMENTS, adopt [SNAPSHOT [LATEST]], fetch SNAPSHOT DIRECTORY, receive NAME DIRECTORY, load DIRECTORY or export [SNAPSHOT]';
+  'expected verify, list, backup, hold, unlock, restic ARGUMENTS, adopt [SNAPSHOT [LATEST]], fetch SNAPSHOT DIRECTORY, receive NAME DIRECTORY, load DIRECTORY, compare DIRECTORY or export [SNAPSHOT]';
 
 const words = process.argv.slice(2);
 const { values, positionals } = parseArgs({
@@ -38,6 +38,7 @@ const { values, positionals } = parseArgs({
     json: { type: 'boolean', default: false },
     reason: { type: 'string', default: 'scheduled' },
     partial: { type: 'boolean', default: false },
+    upload: { type: 'boolean', default: false },
     into: { type: 'string' },
     down: { type: 'boolean', default: false },
     database: { type: 'boolean', default: false },
@@ -68,6 +69,10 @@ async function executeLocally(): Promise<Result<Subcommand> | undefined> {
     return watchingSpace(second, stopping, async () =>
       receive(await read(), upload, { name: basename(first), isDown: values.down }),
     );
+  }
+  if (subcommand === 'compare' && first) {
+    const compare = async () => compareDump(await read(), first, signal, values.upload);
+    return { summary: await watchingSpace(first, stopping, compare) };
   }
   if (subcommand !== 'load' || !first) return undefined;
   // The dump is in a volume, and therefore on the same disk as the scratch database.

@@ -1,15 +1,17 @@
-/** The two halves of reading a snapshot back. They run apart, because the scratch database has no network. */
+/** The steps of reading a snapshot back. They run apart, because the scratch database has no network, and is restarted. */
 
 import { createReadStream } from 'node:fs';
 import { access } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as v from 'valibot';
+import { accepted, compareWithDump, readNotes, writeNotes } from './comparison/compare.ts';
+import { judgeRestore } from './comparison/verdict.ts';
 import { type BackupConfig, type DataConfig, isDump } from './config.ts';
 import { BackupError } from './errors.ts';
 import type { Restic } from './repository/restic.ts';
 import { findSnapshot, listSnapshots } from './repository/snapshots.ts';
-import type { Loaded } from './sources/database.ts';
-import { counted } from './sources/database.ts';
+import { untilListening } from './sources/custom.ts';
+import { counted, type Database, type Loaded, type Measure, type Table } from './sources/database.ts';
 import { countFiles, FILES_NAME } from './sources/files.ts';
 import { databaseOf, dumpName, isSql } from './sources/kinds.ts';
 import { COPIES_NAME } from './sources/sqlite.ts';
@@ -19,6 +21,7 @@ import { loadUpload } from './transfer/import-database.ts';
 
 /** The server runs its init scripts first. */
 const CONNECT_WAIT_MS = 15 * 60_000;
+const INITIAL_DUMP_MS = 60_000;
 /** The arguments for restic. A container may not set attributes such as SELinux labels. */
 export function download(tree: string, directory: string): string[] {
   const attributes = ['--include-xattr=user.*', '--include-xattr=system.posix_acl_*'];
@@ -71,20 +74,69 @@ export async function distinctBytes(restic: Restic, id: string): Promise<number>
   return stats.total_uncompressed_size ?? stats.total_size;
 }
 
-/** Loads a fetched dump. It connects to loopback, so it cannot mistake the live database for the scratch one. */
+/** Loads a fetched dump, and leaves notes for `compareDump`. */
 export async function loadDump(
   config: DataConfig,
   directory: string,
   signal: AbortSignal,
   isPartial: boolean,
 ): Promise<Loaded> {
-  const source = { ...config.source, host: '127.0.0.1' };
-  const database = databaseOf(source, { signal, failure: 'LOAD_FAILED' });
-  if (!database) throw new BackupError('BAD_CONFIG', `${config.service} has no dump to load`);
+  const database = await scratchServer(config, signal);
   const file = join(directory, dumpName(config));
-  await database.connect(CONNECT_WAIT_MS);
   const uploaded = isSql(database) && (await loadUpload(database, directory, isPartial));
-  if (uploaded) return uploaded;
+  if (uploaded) {
+    await writeNotes(directory, { loaded: await filledTables(database) });
+    return uploaded;
+  }
   await access(file);
-  return await database.load(() => createReadStream(file), isPartial);
+  // The built-in kinds remove what init scripts have created.
+  const initial = isSql(database) ? {} : await measureInitial(config, directory, signal);
+  const { output = '', ...loaded } = await database.load(() => createReadStream(file), isPartial);
+  await writeNotes(directory, { initial, output });
+  return loaded;
+}
+
+/**
+ * Follows `loadDump` and a restart of the server.
+ *
+ * @returns the numbers of the comparison, as a clause
+ * @throws BackupError `DATA_LOST`, `NOT_COMPARED`
+ */
+export async function compareDump(
+  config: DataConfig,
+  directory: string,
+  signal: AbortSignal,
+  isUpload: boolean,
+): Promise<string> {
+  const database = await scratchServer(config, signal);
+  if (!(isUpload && isSql(database)))
+    return await compareWithDump(database, join(directory, dumpName(config)), { isUpload, signal });
+  // A user's script may create its rows in any way. An import without a table has failed already.
+  const restored = await filledTables(database);
+  const { loaded: snapshot = restored } = await readNotes(directory);
+  return accepted(judgeRestore({ snapshot, initial: {}, restored, isUpload }));
+}
+
+/** It connects to loopback, so it cannot mistake the live database for the scratch one. */
+async function scratchServer({ service, source }: DataConfig, signal: AbortSignal): Promise<Database> {
+  const local = { ...source, host: '127.0.0.1' };
+  const database = databaseOf(local, { signal, failure: 'LOAD_FAILED' });
+  if (!database) throw new BackupError('BAD_CONFIG', `${service} has no dump to load`);
+  await (isSql(database) ? database.connect(CONNECT_WAIT_MS) : untilListening(signal));
+  return database;
+}
+
+/** A command may well fail or wait while there is nothing to dump. */
+async function measureInitial(
+  { source }: DataConfig,
+  directory: string,
+  outer: AbortSignal,
+): Promise<Measure> {
+  const signal = AbortSignal.any([outer, AbortSignal.timeout(INITIAL_DUMP_MS)]);
+  const database = databaseOf(source, { signal, failure: 'DUMP_FAILED' });
+  return (await database?.measure(database.dump(), directory).catch(() => undefined)) ?? {};
+}
+
+async function filledTables(database: { tables(): Promise<Table[]> }): Promise<Measure> {
+  return { table: (await database.tables()).filter(({ hasRows }) => hasRows).length };
 }

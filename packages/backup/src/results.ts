@@ -58,6 +58,7 @@ const results = {
   }),
   /** `omitted` describes whatever is not as it was in the snapshot. */
   load: v.object({ ...summary.entries, omitted: v.optional(v.array(v.string())) }),
+  compare: summary,
 };
 
 const failure = v.object({

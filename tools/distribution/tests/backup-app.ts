@@ -1,7 +1,8 @@
-import { writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { dockerTool, POSTGRES, Stage, threeFreePorts } from '@rollcall/testkit';
 import { randomLetters, removeNamed } from './named.ts';
+import { workspace } from './packed.ts';
 import { Terminal } from './terminal.ts';
 
 const WEB = `FROM scratch
@@ -94,6 +95,13 @@ export async function openBackupApp(prefix: string) {
       await stage.close();
     },
   };
+}
+
+/** They are for a service named `cache`. */
+export async function redisCommandsOfGuide(): Promise<{ dump: string; restore: string }> {
+  const guide = await readFile(join(workspace, 'docs/guides/data/restore-and-recover.md'), 'utf8');
+  const [, dump = '', restore = ''] = /dump: (redis-cli.*?)\n +restore: \|\n(.*?)```/s.exec(guide) ?? [];
+  return { dump, restore };
 }
 
 export type BackupApp = Awaited<ReturnType<typeof openBackupApp>>;

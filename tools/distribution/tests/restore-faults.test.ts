@@ -1,4 +1,4 @@
-import { readFile, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import {
   dockerTool,
@@ -11,8 +11,8 @@ import {
   withPackages,
 } from '@rollcall/testkit';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
+import { redisCommandsOfGuide } from './backup-app.ts';
 import { randomLetters, removeNamed, withName } from './named.ts';
-import { workspace } from './packed.ts';
 import { Terminal } from './terminal.ts';
 
 const TOOLS = `${withPackages(['redis-server', 'sqlite3', 'busybox'], 'rollcall/debian:trixie')}
@@ -33,8 +33,7 @@ x-rollcall:
       db: postgres
       sql: mariadb
       web: sqlite
-      cache:
-${redisCommands}
+      cache: ${redisCommands}
 services:
   db:
     image: ${images[0]}
@@ -153,8 +152,7 @@ beforeAll(async () => {
   terminal = await Terminal.withCli(await stage.directory(), {
     DOCKER_CONFIG: dirname(dirname(await dockerTool('docker-compose'))),
   });
-  const guide = await readFile(join(workspace, 'docs/guides/data/restore-and-recover.md'), 'utf8');
-  const redisCommands = guide.match(/^ +(dump|restore): redis-cli.*/gm)?.join('\n') ?? '';
+  const redisCommands = JSON.stringify(await redisCommandsOfGuide());
   await writeFile(join(terminal.directory, 'compose.yaml'), composeFile(images, [...ports], redisCommands));
   await terminal.run(`mkdir init sql cache 'my uploads' && touch single && printf 'appendonly yes\\nprotected-mode no\\n' > redis.conf &&
     echo 'CREATE TABLE notes (note text)' > init/schema.sql && docker run --rm -v "$PWD:/data" ${tools} chown 1234 cache`);

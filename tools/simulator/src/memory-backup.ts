@@ -59,14 +59,24 @@ export function backupProgram(host: HostState, container: MemoryContainer): Acti
         second,
       );
     case 'load': {
-      const network = String(container.desired?.spec.extras?.hostConfig?.['NetworkMode']);
       const dump = new MemoryFiles(host, container).read(`${first}/dump`);
       if (!dump) return [action(() => failure('LOAD_FAILED'))];
-      return writing(host.get(network.replace('container:', '')), JSON.parse(dump));
+      return writing(serverOf(host, container), JSON.parse(dump));
+    }
+    case 'compare': {
+      const dump: Files = JSON.parse(new MemoryFiles(host, container).read(`${first}/dump`) ?? '{}');
+      const server = new MemoryFiles(host, serverOf(host, container));
+      const isWhole = Object.entries(dump).every(([path, text]) => server.read(path) === text);
+      return [action(() => (isWhole ? DONE : failure('DATA_LOST')))];
     }
     default:
       throw new Error(`the subcommand ${subcommand} is not simulated`);
   }
+}
+
+/** The scratch database whose network a client shares. */
+function serverOf(host: HostState, { desired }: MemoryContainer): MemoryContainer {
+  return host.get(String(desired?.spec.extras?.hostConfig?.['NetworkMode']).replace('container:', ''));
 }
 
 /** Has a container write one file at a time. */

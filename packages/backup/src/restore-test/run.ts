@@ -88,10 +88,12 @@ async function restore(
   if (!('host' in source)) {
     if (bytes > READ_BACK_BYTES) return 'only a sample was read';
     await readBack(reader, id);
-    return source.kind === 'custom' ? 'the dump was read, but not loaded' : 'all files were read';
+    return source.kind === 'custom'
+      ? 'the dump was read, but only `restore --check` loads it'
+      : 'all files were read';
   }
   if (files && (await distinctBytes(reader.restic, files)) <= READ_BACK_BYTES) await readBack(reader, files);
-  await mkdir(SCRATCH, { recursive: true });
+  await makeScratch();
   // The dump, and at least as much for its tables.
   const lack = shortage(SCRATCH, 2 * bytes);
   if (lack) throw lack;
@@ -122,6 +124,12 @@ export async function recordingFailure<T>({ repository }: BackupConfig, work: Pr
       await updateRecord({ failure: { code: error.code, message: redact(error.detail ?? '', repository) } });
     throw error;
   });
+}
+
+/** @returns a directory that lasts until `removeScratch` */
+export async function makeScratch(): Promise<string> {
+  await mkdir(SCRATCH, { recursive: true });
+  return SCRATCH;
 }
 
 /** A killed server's last processes may still be creating files. */

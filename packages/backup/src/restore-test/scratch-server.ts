@@ -5,6 +5,7 @@
 
 import { createReadStream } from 'node:fs';
 import { chown, mkdir, readFile } from 'node:fs/promises';
+import { compareWithDump } from '../comparison/compare.ts';
 import type { Source } from '../config.ts';
 import { isInstalled, type ProgramOptions, run } from '../program.ts';
 import type { Address } from '../sources/database.ts';
@@ -19,12 +20,14 @@ const NOBODY = 65_534;
 interface Recipe {
   readonly initialize: readonly string[];
   readonly serve: readonly string[];
+  /** Asks the server to exit cleanly. */
+  readonly shutDown: (server: ProgramOptions) => Promise<unknown>;
   readonly client: Postgres | Mysql;
   /** SQL for what the image's entrypoint would have done. */
   readonly setup?: string;
 }
 
-/** @returns a description of what was loaded */
+/** Loads a dump, restarts the server, and compares its data with the dump. @returns a description of what was loaded */
 export async function loadIntoScratch(
   source: Extract<Source, Address>,
   dump: string,
@@ -33,7 +36,7 @@ export async function loadIntoScratch(
 ): Promise<string> {
   const over = new AbortController();
   const options = { signal: AbortSignal.any([outer, over.signal]), failure: 'LOAD_FAILED' } as const;
-  const { initialize, serve, client, setup } = await { postgres, mysql }[source.kind](
+  const { initialize, serve, shutDown, client, setup } = await { postgres, mysql }[source.kind](
     source,
     directory,
     options,
@@ -42,16 +45,25 @@ export async function loadIntoScratch(
   await mkdir(directory, { mode: 0o700 });
   await chown(directory, server.uid, server.gid);
   await run(initialize, server);
-  // PostgreSQL's backends leave their process group, so only the server can stop them.
-  const serving = run(serve, {
-    ...server,
-    ...(source.kind === 'postgres' && { stopSignal: 'SIGQUIT' }),
-  }).catch((error: unknown) => over.abort(error));
-  try {
+  let serving: Promise<void> | undefined;
+  const start = async () => {
+    // PostgreSQL's backends leave their process group, so only the server can stop them.
+    serving = run(serve, {
+      ...server,
+      ...(source.kind === 'postgres' && { stopSignal: 'SIGQUIT' }),
+    }).catch((error: unknown) => over.abort(error));
     await client.connect(START_WAIT_MS);
+  };
+  try {
+    await start();
     if (setup) await client.query(setup);
     const { summary, omitted } = await client.load(() => createReadStream(dump));
-    return omitted.length > 0 ? `${summary}; ${counted(omitted.length, 'part')} left out` : summary;
+    await shutDown(server);
+    await serving;
+    await start();
+    const comparison = await compareWithDump(client, dump, { isUpload: false, signal: options.signal });
+    const omissions = omitted.length > 0 ? [`${counted(omitted.length, 'part')} left out`] : [];
+    return [summary, comparison, ...omissions].join('; ');
   } catch (error) {
     throw over.signal.reason ?? error;
   } finally {
@@ -104,6 +116,7 @@ async function postgres(address: Address, directory: string, options: ProgramOpt
       ...'-N -A trust -E UTF8 --no-locale'.split(' '),
     ],
     serve: [`${programs}/postgres`, ...data, ...settings.flatMap((each) => ['-c', each])],
+    shutDown: (server) => run([`${programs}/pg_ctl`, 'stop', ...data, '--mode=fast', '--no-wait'], server),
     client: new Postgres({ host: directory, port }, { ...options, isOffline: true }),
   };
 }
@@ -127,6 +140,7 @@ async function mysql(address: Address, directory: string, options: ProgramOption
     ),
   ];
   const socket = `${directory}/socket`;
+  const client = new Mysql({ socket }, { ...options, isOffline: true });
   const common = [
     ...[
       '--no-defaults',
@@ -162,6 +176,7 @@ async function mysql(address: Address, directory: string, options: ProgramOption
       ...plugins.map((library) => `--plugin-load-add=${library}`),
     ],
     setup: [...accounts, ...zones].join('\n'),
-    client: new Mysql({ socket }, { ...options, isOffline: true }),
+    shutDown: () => client.query('SHUTDOWN'),
+    client,
   };
 }

@@ -1,13 +1,16 @@
 /** A service with the user's commands: one writes a dump to stdout, and the other reads it from stdin. */
 
 import { readFile } from 'node:fs/promises';
+import { Readable } from 'node:stream';
 import type { Source } from '../config.ts';
-import { BUSYBOX, type Chunks, isInstalled, type ProgramOptions, run, stream } from '../program.ts';
-import type { Dump, Loaded } from './database.ts';
+import { BUSYBOX, type Chunks, isInstalled, type ProgramOptions, stream } from '../program.ts';
+import { measureCustom } from './custom-measure.ts';
+import type { Dump, Loaded, Measure } from './database.ts';
 import { type Database, type Survey, waitUntil } from './database.ts';
 
 /** The service may have no port at all. */
 const LISTEN_WAIT_MS = 30_000;
+const KEPT_OUTPUT = 500;
 
 type Commands = Extract<Source, { kind: 'custom' }>;
 
@@ -31,11 +34,25 @@ export class Custom implements Database {
     return stream(argumentsOf(this.#commands.dump), this.#options);
   }
 
-  async load(dump: Dump): Promise<Loaded> {
-    await waitUntil(isListening, LISTEN_WAIT_MS, this.#options.signal);
-    await run(argumentsOf(this.#commands.restore), { ...this.#options, input: dump() });
-    return { summary: 'the restore command succeeded', omitted: [] };
+  measure(dump: Chunks, directory: string): Promise<Measure> {
+    return measureCustom(Readable.from(dump, { objectMode: false }), directory, this.#options);
   }
+
+  /** Clients such as redis-cli print an error, and exit with 0. */
+  async load(dump: Dump): Promise<Loaded> {
+    let output = '';
+    const keep = (text: string) => {
+      output = (output + text).slice(-KEPT_OUTPUT);
+    };
+    const options = { ...this.#options, input: dump(), onStderr: (line: string) => keep(`${line}\n`) };
+    for await (const chunk of stream(argumentsOf(this.#commands.restore), options)) keep(String(chunk));
+    return { summary: 'the restore command succeeded', omitted: [], output: output.trim() };
+  }
+}
+
+/** Waits for a scratch server, whose network this container shares. */
+export async function untilListening(signal: AbortSignal): Promise<void> {
+  await waitUntil(isListening, LISTEN_WAIT_MS, signal);
 }
 
 /** Without these options, `dump | gzip` and `dump; cleanup` would hide a failure. Older versions of dash lack one. */
@@ -44,7 +61,7 @@ function argumentsOf(command: string | readonly string[]): readonly string[] {
   return [...(isInstalled('bash') ? ['bash'] : [BUSYBOX, 'sh']), '-e', '-o', 'pipefail', '-c', command];
 }
 
-/** A load shares the server's network. While images such as mongo initialize, they listen only on loopback. */
+/** While images such as mongo initialize, they listen only on loopback. */
 async function isListening(): Promise<boolean> {
   const tables = ['tcp', 'tcp6'].map((name) => readFile(`/proc/net/${name}`, 'utf8').catch(() => ''));
   return /: 0+:\w{4} 0+:0000 0A /.test((await Promise.all(tables)).join());

@@ -9,12 +9,17 @@ export interface Survey {
   readonly warnings: readonly string[];
 }
 
+/** What could be counted. Keys that have expired do not count, and neither do tables without rows. */
+export type Measure = Partial<Record<'row' | 'key' | 'table' | 'byte', number>>;
+
 /** A service whose data is one stream. */
 export interface Database {
   /** Waits until the server accepts connections. */
   connect(waitMs: number): Promise<void>;
   survey(): Promise<Survey>;
   dump(): Chunks;
+  /** @param directory for temporary files */
+  measure(dump: Chunks, directory: string): Promise<Measure>;
   /** Replaces all data of a freshly initialized server. @param isPartial continues after errors, and lists them */
   load(dump: Dump, isPartial?: boolean): Promise<Loaded>;
 }
@@ -25,6 +30,8 @@ export type Dump = () => AsyncIterable<Buffer>;
 export interface Loaded {
   readonly summary: string;
   readonly omitted: string[];
+  /** The end of what a custom command has printed. */
+  readonly output?: string;
 }
 
 const OMISSIONS_MAX = 200;

@@ -17,6 +17,7 @@ import {
   type Table,
   waitUntil,
 } from './database.ts';
+import { mysqlRows } from './dump-rows.ts';
 import { listRoutines, routineScript } from './mysql-routines.ts';
 import { adaptAccounts, isGrantOnObject, quoted } from './mysql-script.ts';
 
@@ -45,6 +46,7 @@ export class Mysql implements Database {
   readonly isRoot: boolean;
   /** The database that the image creates. */
   readonly main = variable('DATABASE');
+  readonly measure = mysqlRows;
   isMariadb = false;
 
   /** @param address a socket is that of a restore test's server, whose root has no password */

@@ -15,6 +15,7 @@ import {
   type Table,
   waitUntil,
 } from './database.ts';
+import { postgresRows } from './dump-rows.ts';
 import { withExistingRoles, withForcedDrop } from './postgres-script.ts';
 import { type Adaptations, adaptStatements, OMITTED } from './postgres-statements.ts';
 
@@ -54,6 +55,7 @@ export class Postgres implements Database {
   readonly user = imageVariable('POSTGRES_USER') ?? 'postgres';
   /** The database that the image creates. */
   readonly main = imageVariable('POSTGRES_DB') ?? this.user;
+  readonly measure = postgresRows;
 
   constructor({ host, port }: Address, options: ProgramOptions) {
     const env = {

@@ -80,7 +80,7 @@ async function decodeSaved(text: Bytes, saving: Saving): Promise<DecodedFile> {
   );
 }
 
-async function peek(input: Bytes): Promise<{ head: Buffer; rest: Bytes }> {
+export async function peek(input: Bytes): Promise<{ head: Buffer; rest: Bytes }> {
   const iterator = input[Symbol.asyncIterator]();
   let head = Buffer.alloc(0);
   while (head.length < HEAD_BYTES) {

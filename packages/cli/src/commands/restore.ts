@@ -78,7 +78,7 @@ export const restore = defineCommand({
     }),
     check: flag({ description: 'Restore into scratch containers, report the result, and change nothing' }),
     partial: flag({
-      description: 'Load what can be loaded of a PostgreSQL or MySQL dump, and list the rest',
+      description: 'Load what can be loaded of a dump, accept the result, and list what is missing',
     }),
     undo: flag({ description: 'Return to the data that the last restore replaced' }),
     from: single({

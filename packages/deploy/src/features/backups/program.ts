@@ -36,6 +36,10 @@ const NO_CLIENT = /spawn (psql|pg_|mysql|mariadb)\S* ENOENT/;
 
 export class BackupFailure extends CliError {
   readonly reason: BackupErrorCode;
+  /** What the program has reported after the cause. */
+  readonly details: readonly string[];
+  /** The program is of an earlier version, which lacks the subcommand. */
+  readonly isOutdated: boolean;
 
   /**
    * @param output the program's message, which quotes other programs
@@ -57,6 +61,7 @@ export class BackupFailure extends CliError {
       backup: `the backup of ${service} failed`,
       receive: `cannot restore ${service}`,
       load: `cannot restore ${service}`,
+      compare: `cannot restore ${service}`,
       export: `cannot export ${service}`,
       guard: 'cannot rehearse',
       observe: `cannot examine the copy of ${service}`,
@@ -69,6 +74,8 @@ export class BackupFailure extends CliError {
       ],
     });
     this.reason = reason;
+    this.details = details;
+    this.isOutdated = OUTDATED.test(output);
   }
 }
 
@@ -95,6 +102,11 @@ function adviceFor(reason: BackupErrorCode, output: string, job: string, service
     TEST_LOW_SPACE: msg`Free some space, and repeat the test with ${suggest(again)}. To go without it, set x-rollcall.backup.restore-test to never.`,
     LOAD_FAILED:
       'To load what can be loaded of a PostgreSQL or MySQL dump, and list the rest, add --partial.',
+    DATA_LOST: [
+      `Check that ${service} keeps its data in a volume. A custom restore command must log in, read stdin, and exit with an error if it fails.`,
+      msg`If the data has expired or is not needed, ${suggest(`restore ${service} --partial`)} accepts the result.`,
+    ],
+    NOT_COMPARED: msg`The dump must also work on the restored server, which has no network. To go without the comparison, run ${suggest(`restore ${service} --partial`)}.`,
     WRONG_PASSWORD:
       "Check x-rollcall.backup.password. To change a repository's password, run `restic key add` first.",
     KEY_MISMATCH:

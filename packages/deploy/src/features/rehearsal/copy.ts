@@ -10,6 +10,7 @@ import { all, poll } from '../../support/async.ts';
 import { readyTimeoutFor } from '../../verify/readiness/timeouts.ts';
 import type { Backup } from '../backups/deployed.ts';
 import { type BegunProgram, beginBackupProgram, runBackupProgram } from '../backups/program.ts';
+import { compareRestored } from '../restore/compare.ts';
 import { clientSpec, DOWNLOAD, fetchSnapshot, type RestoreTarget, rootLogin } from '../restore/stage.ts';
 import type { Migration } from './report.ts';
 import { guardPath, type Sandbox, type SandboxContainer } from './sandbox.ts';
@@ -103,12 +104,16 @@ export class Copy {
         const { summary, omitted = [] } = await (isCustom
           ? load(context.signal)
           : this.whileRunning(service, server, load));
-        context.progress.done(service, `copied: ${summary}`);
+        const running = isCustom ? await this.start(each) : server;
+        const { spec: client } = await this.#client(dump);
+        const comparison = { client: { spec: withDownload(client, index), imageId }, directory: DOWNLOAD };
+        const { summaries } = await this.whileRunning(service, running, (signal) =>
+          compareRestored(comparison, { ...context, signal }),
+        );
+        context.progress.done(service, `copied: ${[summary, ...summaries].join('; ')}`);
         notes.push(...omitted.map((text) => `The copy of ${service} lacks ${text}`));
         await context.engine.exec(sandbox.guard.id, ['find', guardPath(index), '-mindepth', '1', '-delete']);
-        if (!isCustom) continue;
-      }
-      await this.start(each);
+      } else await this.start(each);
     }
     return notes;
   }

@@ -23,7 +23,7 @@ export interface ScratchMounts {
 }
 
 /**
- * Starts the database, has it loaded, and stops it cleanly.
+ * Starts the database in a new container, runs `work`, stops it cleanly, and removes the container.
  *
  * @throws CliError also `RESTORE_FAILED`
  */
@@ -31,7 +31,7 @@ export async function withScratchDatabase<T>(
   workload: Workload,
   mounts: ScratchMounts,
   context: StepContext,
-  load: (id: string, signal: AbortSignal) => Promise<T>,
+  work: (id: string, signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   const { name, engine } = context;
   const imageId = await context.imageOf(workload);
@@ -53,10 +53,6 @@ export async function withScratchDatabase<T>(
       mounts: [],
     },
   };
-  const start = async () => {
-    await engine.start(id);
-    await untilPlainReady(container, { mustBeHealthy: true }, context);
-  };
   const rejectCrash = async () => {
     const { exitCode } = await engine.life(id);
     if (!CLEAN_EXITS.includes(exitCode))
@@ -64,23 +60,22 @@ export async function withScratchDatabase<T>(
         advice: await lastLines(container, context),
       });
   };
-  const stop = () => engine.stop(id).then(rejectCrash);
 
-  await start();
+  await engine.start(id);
+  await untilPlainReady(container, { mustBeHealthy: true }, context);
   const over = new AbortController();
   const signal = AbortSignal.any([context.signal, over.signal]);
-  // The loader would keep waiting for a database that has crashed. A custom command may shut it down.
+  // Its client would keep waiting for a database that has crashed. A custom command may shut it down.
   const hasCrashed = async () => !CLEAN_EXITS.includes((await engine.life(id)).exitCode);
   const [outcome] = await Promise.allSettled([
-    load(id, signal).finally(() => over.abort()),
+    work(id, signal).finally(() => over.abort()),
     poll({ ...context, signal }, { everyMs: POLL_MS }, hasCrashed).then(() => over.abort()),
   ]);
   await rejectCrash();
   if (outcome.status === 'rejected') throw outcome.reason;
-  await stop();
-  // A custom command may have written files, which the database only reads when it starts.
-  await start();
-  await stop();
+  await engine.stop(id);
+  await rejectCrash();
+  await engine.remove(id);
   return outcome.value;
 }
 

@@ -13,6 +13,7 @@ import type { Workload } from '../../state/workload.ts';
 import { runBackupProgram } from '../backups/program.ts';
 import { backedUpVolumes, repositorySpec } from '../backups/spec.ts';
 import { sending } from '../backups/transfer.ts';
+import { compareRestored } from './compare.ts';
 import { type Part, SCRATCH_LABEL } from './record.ts';
 import { type ScratchMounts, withScratchDatabase } from './scratch-database.ts';
 import { runSwap, type StagedPart } from './swap.ts';
@@ -36,13 +37,13 @@ export interface RestoreTarget {
   readonly latest?: Snapshot;
   /** The source instead of the snapshot, which then only has the service and its kind. `isDown` concerns the service. */
   readonly file?: LocalFile & { readonly isDown: boolean };
-  /** A dump is loaded as far as possible. */
+  /** A dump is loaded as far as possible, and any result is accepted. */
   readonly isPartial?: boolean;
 }
 
 /** @param parts those of the target's service */
 export async function stage(
-  { workload, backup, snapshot, file, isPartial }: RestoreTarget,
+  { workload, backup, snapshot, file, isPartial = false }: RestoreTarget,
   parts: readonly Part[],
   context: StepContext,
 ): Promise<{ readonly parts: StagedPart[]; readonly summary: string }> {
@@ -77,18 +78,23 @@ export async function stage(
     imageId: await context.imageOf(workload),
     spec: { ...workload.spec, env: { ...workload.spec.env, ...login } },
   };
+  const clientOf = async (server: string) => ({
+    spec: withDownload(clientSpec(backup.spec, server, login, mounts)),
+    imageId: await context.imageOf(backup),
+  });
   const loaded = await withScratchDatabase(database, mounts, context, async (server, signal) => {
     progress.waiting(`the dump of ${service} to load`);
-    const loader = {
-      spec: withDownload(clientSpec(backup.spec, server, login, mounts)),
-      imageId: await context.imageOf(backup),
-    };
-    return await runBackupProgram(loader, 'load', [...(isPartial ? ['--partial'] : []), DOWNLOAD], {
-      ...context,
-      signal,
-    });
+    const args = [...(isPartial ? ['--partial'] : []), DOWNLOAD];
+    return await runBackupProgram(await clientOf(server), 'load', args, { ...context, signal });
   });
-  const { omitted = [] } = loaded;
+  // Like the live database, a new container has only what is in the volumes, and reads any files that a command wrote.
+  const compared = await withScratchDatabase(database, mounts, context, async (server, signal) =>
+    compareRestored(
+      { client: await clientOf(server), directory: DOWNLOAD, isUpload: file !== undefined, isPartial },
+      { ...context, signal },
+    ),
+  );
+  const omitted = [...(loaded.omitted ?? []), ...compared.omitted];
   for (const text of omitted) progress.warn(`not restored in ${service}: ${text}`);
   // The snapshot has the files of the database's other volumes.
   const report = parts.length > 1 ? await runSwap('inspect', { parts: downloaded }, context) : undefined;
@@ -102,6 +108,7 @@ export async function stage(
   if (files.length === 0) await engine.removeVolume(download);
   const summary = [
     loaded.summary,
+    ...compared.summaries,
     ...files.map(({ path }) => `the files in ${path}`),
     ...(omitted.length > 0 ? ['some parts were left out'] : []),
   ];
