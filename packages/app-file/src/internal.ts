@@ -7,6 +7,7 @@ export { HeadStart } from './images/head-start.ts';
 export { lostVariables } from './init/env-file.ts';
 export { readDowntimes } from './init/init.ts';
 export { findSecretsFile, type SecretsFile } from './init/secrets-file.ts';
+export { keepDollarSigns } from './source/dollar-signs.ts';
 export { EncryptedFile, isEncrypted } from './source/encrypted-file.ts';
 export { EnvEntries, VARIABLE_NAME } from './source/env-entries.ts';
 export { writePrivateFile } from './source/private-file.ts';

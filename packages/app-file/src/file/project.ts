@@ -22,13 +22,17 @@ import {
   type Substitutes,
   substitutingFile,
 } from './env-files.ts';
+import { withExactEnvironments } from './exact-environment.ts';
 import { EXTENSION, extensionOf } from './extension.ts';
 import { mergedExtensions, withExtensions } from './merge.ts';
 import { invalidFile, type Problem, problemLines } from './problems.ts';
 import { hiddenVariables, unset } from './shell-variables.ts';
 import { unquotedSchedules } from './unquoted.ts';
+import { UNSET_VARIABLE, withoutValues } from './unset-variables.ts';
 import { type Mapping, mappingAt } from './values.ts';
 import { parseResolved, parseWritten } from './yaml.ts';
+
+const AS_JSON = ['--format', 'json'];
 
 export interface ProjectSession {
   readonly signal: AbortSignal;
@@ -160,17 +164,20 @@ export class Project {
     options: readonly string[] = [],
     name?: string,
   ): Promise<{ document: unknown; warnings: string[] }> {
-    const [{ yaml, warnings }, merged] = await Promise.all([
-      this.compose.config(options, name).catch((error: unknown) => {
-        throw error instanceof CliError ? error.withAdvice(...this.files.flatMap(unquotedSchedules)) : error;
-      }),
+    const [{ yaml, warnings: given }, merged] = await Promise.all([
+      this.compose
+        .config(options, name)
+        .catch((error) => this.#fail(error, this.files.flatMap(unquotedSchedules))),
       mergedExtensions(this.files, async (text) =>
         text.includes('$') ? (await this.interpolate({ text })).text : text,
       ),
     ]);
-    this.reject(this.#unsetVariables(warnings));
+    this.reject(this.#unsetVariables(given));
+    const warnings = await withoutValues(given, this);
     const isInterpolated = !options.includes('--no-interpolate');
-    const document = parseOutput(yaml, isInterpolated);
+    const document = await withExactEnvironments(parseOutput(yaml, isInterpolated), yaml, async () =>
+      parseOutput((await this.compose.config([...options, ...AS_JSON], name)).yaml, isInterpolated),
+    );
     if (!merged.top && Object.keys(merged.services).length === 0) return { document, warnings };
     const project = String(mappingAt(document)['name']);
     const resolved = isInterpolated ? await this.interpolate(merged, project) : merged;
@@ -204,14 +211,26 @@ export class Project {
   /** Has Compose interpolate a document with this project's variables. */
   async #resolve(document: object, project = 'probe'): Promise<Mapping> {
     const text = JSON.stringify({ services: { probe: { image: 'probe' } }, ...document });
-    const { yaml, warnings } = await this.compose.configOf(text, project, this.directory);
+    const { yaml, warnings } = await this.compose
+      .configOf(text, project, this.directory)
+      .catch((error) => this.#fail(error));
     this.reject(this.#unsetVariables(warnings));
-    return mappingAt(parseOutput(yaml, true));
+    const readJson = async () =>
+      parseOutput((await this.compose.configOf(text, project, this.directory, AS_JSON)).yaml, true);
+    return mappingAt(await withExactEnvironments(parseOutput(yaml, true), yaml, readJson));
+  }
+
+  /** Compose's errors come with its warnings. */
+  async #fail(error: unknown, more: readonly Text[] = []): Promise<never> {
+    if (!(error instanceof CliError)) throw error;
+    throw new CliError(error.code, error.message, {
+      advice: [...(await withoutValues(error.advice, this)), ...more],
+    });
   }
 
   /** An empty name or host would silently select another cluster. */
   #unsetVariables(warnings: readonly string[]): Problem[] {
-    const unset = warnings.flatMap((warning) => /^The "(\w+)" variable is not set/.exec(warning)?.[1] ?? []);
+    const unset = warnings.flatMap((warning) => UNSET_VARIABLE.exec(warning)?.[1] ?? []);
     const written = unset.length === 0 ? [] : this.files.map(({ text }) => mappingAt(parseWritten(text)));
     const places = [
       { path: ['name'], values: written.map((each) => each['name']) },
@@ -240,6 +259,11 @@ export class Project {
 }
 
 function parseOutput(yaml: string, isEscaped: boolean): unknown {
+  const binary = isEscaped && /^ *([\w.-]+): !!binary /m.exec(yaml)?.[1];
+  if (binary)
+    throw new CliError('FILE_UNFIT', `the value of ${binary} is not valid UTF-8`, {
+      advice: 'Save its env file as UTF-8.',
+    });
   try {
     return parseResolved(yaml, isEscaped);
   } catch (cause) {

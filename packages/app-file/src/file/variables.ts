@@ -10,6 +10,9 @@ export const UNKNOWN = '?';
 
 /** `$NAME`, or a `${…}` that contains no other variable. */
 const INNERMOST = /\$(\w+)|\$\{(\w+)(?:(:?)([-+?])([^$}]*))?\}/g;
+/** The lines of a quoted value are no definitions, although the last one of a PEM key looks like one. */
+const DEFINITION =
+  /^[ \t]*(?:export[ \t]+)?([\w.[\]-]+)[ \t]*[=:][ \t]*(?:(["'])((?:\\.|(?!\2)[^\\])*)\2(?=[ \t]*(?:#|$))|(["'])(.*?)\4|(.*))/gm;
 /** Stops a variable that refers to itself. */
 const MAX_DEPTH = 8;
 
@@ -38,8 +41,10 @@ export async function readEnvFile(path: string): Promise<Variables> {
   const text = await readFile(path)
     .then((bytes) => decodeText(bytes, path))
     .catch(() => '');
-  const lines = text.matchAll(/^[ \t]*(?:export[ \t]+)?([\w.[\]-]+)[ \t]*[=:][ \t]*(?:(["'])(.*?)\2|(.*))/gm);
   return Object.fromEntries(
-    [...lines].map(([, name, , quoted, bare = '']) => [name, quoted ?? bare.replace(/\s#.*/, '').trim()]),
+    [...text.matchAll(DEFINITION)].map(([, name, , lines, , quoted, bare = '']) => [
+      name,
+      lines ?? quoted ?? bare.replace(/\s#.*/, '').trim(),
+    ]),
   );
 }

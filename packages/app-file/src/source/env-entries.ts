@@ -8,10 +8,25 @@ const QUOTED = String.raw`(?:"[^"\\]*(?:\\.[^"\\]*)*"|'[^'\\]*(?:\\.[^'\\]*)*')(
 const DEFINITION = String.raw`(?:export[ \t]+)?([\w.-]+)[ \t]*(?:[=:][ \t]*(?![ \t])(${QUOTED}|(?!["'])[^\n]*)[^\n]*)?`;
 const ENTRY = new RegExp(String.raw`[ \t]*(?:#[^\n]*|${DEFINITION})?\n`, 'gsy');
 
-interface Entry {
+export interface Entry {
   /** Undefined for a comment or an empty line. */
   readonly name: string | undefined;
   readonly text: string;
+  /** As it is written, with its quotes. Without quotes, it includes any comment. */
+  readonly value?: string | undefined;
+}
+
+/** @returns the entries up to the first line with invalid syntax, and the text from there */
+export function splitEntries(given: string): { entries: Entry[]; rest: string } {
+  const whole = given === '' || given.endsWith('\n') ? given : `${given}\n`;
+  const entries = [...whole.matchAll(ENTRY)].map(([text, name, value]) => ({ name, text, value }));
+  return { entries, rest: whole.slice(entries.reduce((length, { text }) => length + text.length, 0)) };
+}
+
+/** Quotes a value, so that Compose reads it as it is. */
+export function literalValue(value: string): string {
+  const escaped = value.replace(/[\\"$]/g, '\\$&').replaceAll('\r', '\\r');
+  return /['\\\r]/.test(value) ? `"${escaped}"` : `'${value}'`;
 }
 
 export class EnvEntries {
@@ -25,18 +40,15 @@ export class EnvEntries {
    */
   static parse(given: string, file: string): EnvEntries {
     if (Buffer.byteLength(given) > BYTES_MAX) throw new CliError('FILE_UNFIT', `${file} exceeds 1 MiB`);
-    const text = given === '' || given.endsWith('\n') ? given : `${given}\n`;
-    const entries: Entry[] = [];
-    let end = 0;
-    for (const [whole, name, value = ''] of text.matchAll(ENTRY)) {
-      if (whole.includes('\0') || hasInvalidReference(value)) break;
-      entries.push({ name, text: whole });
-      end += whole.length;
-    }
-    if (end === text.length) return new EnvEntries(entries);
+    const { entries, rest } = splitEntries(given);
+    const invalid = entries.findIndex(
+      ({ text, value = '' }) => text.includes('\0') || hasInvalidReference(value),
+    );
+    const valid = new EnvEntries(invalid < 0 ? entries : entries.slice(0, invalid));
+    if (invalid < 0 && rest === '') return valid;
     throw new CliError(
       'FILE_UNFIT',
-      `${file}: line ${text.slice(0, end).split('\n').length} is not a valid NAME=VALUE`,
+      `${file}: line ${valid.text.split('\n').length} is not a valid NAME=VALUE`,
       {
         advice:
           'Close every quote. Put a value with a literal $ in single quotes, and a reference in braces.',
@@ -58,10 +70,7 @@ export class EnvEntries {
 
   /** The value stays literal. */
   with(name: string, value: string): EnvEntries {
-    const escaped = value.replace(/[\\"$]/g, '\\$&').replaceAll('\r', '\\r');
-    return this.merged(
-      new EnvEntries([{ name, text: `${name}=${/['\\\r]/.test(value) ? `"${escaped}"` : `'${value}'`}\n` }]),
-    );
+    return this.merged(new EnvEntries([{ name, text: `${name}=${literalValue(value)}\n` }]));
   }
 
   without(name: string): EnvEntries {

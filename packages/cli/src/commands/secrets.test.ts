@@ -14,7 +14,7 @@ const read = (name: string) => readFile(join(directory, name), 'utf8');
 const decrypted = async (name = FILE) => (await EncryptedFile.open(join(directory, name))).text;
 const useMachine = (name: string) => vi.stubEnv('XDG_CONFIG_HOME', join(directory, name));
 
-async function secrets(line: string, input = ''): Promise<string> {
+async function secrets(line: string, input: string | Buffer = ''): Promise<string> {
   const host = recordingHost({ directory });
   await rollcall(['secrets', ...line.split(' ')], { ...host, stdin: Readable.from([input]) });
   return host.text();
@@ -100,4 +100,42 @@ it('names what an import does not cover', async () => {
   await write('live.env', 'A=2');
   expect(await secrets('import live.env')).toMatch(/only .env has: B\..*web still reads live.env/s);
   expect(await secrets('set COMPOSE_PROJECT_NAME', 'shop')).toContain('cannot be encrypted');
+});
+
+it('keeps a $ in a password, and prints no part of it', async () => {
+  await write('plain', 'PW=Xk3$QZ9!m\nURL=db:$PW');
+  expect(await secrets('import plain')).toMatch(/^(?!.*QZ9).*PW has a \$/s);
+  vi.stubEnv('VISUAL', "echo 'KEY=a$bc' >>");
+  expect(await secrets('edit')).toContain('KEY has a $');
+  expect(await decrypted()).toBe("PW='Xk3$QZ9!m'\nURL=db:$PW\nKEY='a$bc'\n");
+});
+
+it.each([
+  ['a\r\nb\r\n', 'A="a\\r\nb\\r\n"\n'],
+  ['a\rb\n', 'A="a\\rb"\n'],
+  ['\uFEFFa\r\n', "A='a'\n"],
+  [Buffer.from('\uFEFFé\r\n', 'utf16le'), "A='é'\n"],
+])('sets %j without changing the line endings within it', async (input, stored) => {
+  await secrets('set A', input);
+  expect(await decrypted()).toBe(stored);
+});
+
+it.each(['a\0b\0', Buffer.from([0x30, 0x82])])('rejects the binary value %j', async (input) => {
+  expect(await secrets('set A', input)).toContain('Encode a binary value with base64');
+});
+
+it('mentions --wait after an editor that exits without a change', async () => {
+  await secrets('set A', '1');
+  vi.stubEnv('VISUAL', 'true');
+  expect(await secrets('edit')).toMatch(/Set VISUAL .*`code --wait`/);
+  for (const editor of ['true --wait', 'echo B=2 >>']) {
+    vi.stubEnv('VISUAL', editor);
+    expect(await secrets('edit')).not.toContain('--wait');
+  }
+});
+
+it("does not take a key's last line for a variable that would be lost", async () => {
+  await write('.env', 'KEY="-----BEGIN KEY-----\nhunter2=\n-----END KEY-----"\nB=1');
+  await write('live.env', 'A=2');
+  expect(await secrets('import live.env')).toContain('only .env has: KEY, B.');
 });

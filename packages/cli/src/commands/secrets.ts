@@ -152,11 +152,12 @@ async function unset(request: Request): Promise<void> {
 
 async function importFile(request: Request): Promise<void> {
   const { file, argument, title, directory, host } = request;
-  const imported = await readEntries(resolve(directory, argument), argument);
-  if (imported.names.length === 0) throw new CliError('FILE_UNFIT', `${argument} has no variables`);
-  await update({ ...request, file: { ...file, inUse: undefined } }, async (text) =>
-    EnvEntries.parse(text, title).merged(imported),
-  );
+  let imported = new EnvEntries();
+  await update({ ...request, file: { ...file, inUse: undefined } }, async (text) => {
+    imported = await readEntries(resolve(directory, argument), argument, text, host);
+    if (imported.names.length === 0) throw new CliError('FILE_UNFIT', `${argument} has no variables`);
+    return EnvEntries.parse(text, title).merged(imported);
+  });
   host.stdout.write(`${argument} still has the values as plain text, so remove them from it.\n`);
   if (file.inUse && !isEncrypted(file.inUse))
     for (const warning of await lostVariables(file.inUse, imported.names)) host.progress.warn(warning);

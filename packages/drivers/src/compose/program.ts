@@ -20,6 +20,10 @@ const ERROR_LINES = 8;
 /** BuildKit ends a failed build with the step's last output and an excerpt from the Dockerfile. */
 const BUILD_ERROR_LINES = 25;
 
+/** The errors of Compose's parser for env files end with a value, or with the rest of the file. */
+const QUOTED_VALUE =
+  /(unterminated quoted value|unexpected character(?= .* in variable name)|failed to (?:read|load) [^\n]*?: invalid template)\b[:\s].*/is;
+
 export interface BuildTarget {
   readonly project: string;
   readonly engine: DockerVariables;
@@ -132,9 +136,14 @@ export class Compose {
    *
    * @throws CliError `COMPOSE_FAILED`
    */
-  async configOf(text: string, project: string, directory: string): Promise<Config> {
+  async configOf(
+    text: string,
+    project: string,
+    directory: string,
+    options: readonly string[] = [],
+  ): Promise<Config> {
     const fromInput = new Compose(this.#program, ['-'], this.#signal, directory, this.#variables);
-    return asConfig(await fromInput.#execute(['config'], project, undefined, text));
+    return asConfig(await fromInput.#execute(['config', ...options], project, undefined, text));
   }
 
   /** Returns Compose's plan for the services. Versions differ in whether they print it to stdout or stderr. */
@@ -200,6 +209,8 @@ export class Compose {
     const tail: string[] = [];
     for (const input of [child.stdout, child.stderr]) {
       createInterface({ input }).on('line', (line) => {
+        // `config` has reported it, and the name may be a part of a password.
+        if (line.includes('variable is not set. Defaulting')) return;
         if (line.trim() !== '' && tail.push(line) > BUILD_ERROR_LINES) tail.shift();
         onLine(line);
       });
@@ -235,7 +246,13 @@ export class Compose {
     } catch (error) {
       this.#signal.throwIfAborted();
       const { stderr = '', message } = error as Error & { stderr?: string };
-      const lines = stderr.split(/\r?\n/).filter((line) => line.trim() !== '');
+      const lines = stderr
+        .replace(
+          QUOTED_VALUE,
+          '$1. Put the value in single quotes, close every quote, and save the file as UTF-8.',
+        )
+        .split(/\r?\n/)
+        .filter((line) => line.trim() !== '');
       throw new CliError('COMPOSE_FAILED', `\`docker compose ${words[0]}\` failed`, {
         advice: lines.length > 0 ? lines.slice(-ERROR_LINES) : message,
         cause: error,
