@@ -1,6 +1,7 @@
 /** For Rollcall's own packages. These names may change in any version. */
 
 export { checkServer } from './app/check-server.ts';
+export { withholdCredentials } from './app/withhold.ts';
 export { deployedRepository, hasOtherRepository } from './backup/deployed.ts';
 export { appFileSchema } from './file/json-schema.ts';
 export { HeadStart } from './images/head-start.ts';

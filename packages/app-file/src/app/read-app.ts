@@ -2,6 +2,7 @@
 
 import { readFile } from 'node:fs/promises';
 import {
+  type AppRecord,
   type BuildRecord,
   CliError,
   jobVariables,
@@ -177,6 +178,7 @@ export interface LoadedApp {
   readonly checkout: Checkout | undefined;
   readonly provenance: Provenance;
   readonly builds: readonly BuildRecord[];
+  readonly credentials?: AppRecord['credentials'];
 }
 
 /** cron takes a day field that starts with a star for unrestricted, and then requires both fields to match. */

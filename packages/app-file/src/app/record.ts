@@ -61,7 +61,7 @@ export function fileRecord(
 }
 
 /** Only `protect: false` lifts the protection, because an old checkout does not have the key. */
-function nextRecord({ app, project, checkout }: LoadedApp, stored: AppRecord): AppRecord {
+function nextRecord({ app, project, checkout, credentials }: LoadedApp, stored: AppRecord): AppRecord {
   // A shallow clone does not know the roots.
   const isKnown = checkout?.isShallow && checkout.repository.location === stored.repository?.location;
   const repository = checkout && !isKnown ? checkout.repository : stored.repository;
@@ -74,6 +74,7 @@ function nextRecord({ app, project, checkout }: LoadedApp, stored: AppRecord): A
     isProtected: app.cluster.protect ?? stored.isProtected,
     envFiles: envFileNames(project, checkout),
     ...(repository && { repository }),
+    ...(credentials && { credentials }),
     ...(left.length > 0 && { left }),
   };
 }

@@ -8,14 +8,14 @@ import { type ComposeFile, readComposeFile } from '../source/find-files.ts';
 import { EXTENSION, extensionOf } from './extension.ts';
 import { type Included, includedProjects, serviceLayers, type WrittenFile } from './layers.ts';
 import { type Mapping, mappingAt } from './values.ts';
-import { OVERRIDE, parseWritten } from './yaml.ts';
+import { OVERRIDE, parseWritten, RESET } from './yaml.ts';
 
 export const ENV_FILE_KEY = 'env-file';
 
 /** Maps files to those that replace them, by absolute path. */
 export type Substitutes = ReadonlyMap<string, string>;
 
-const valueAt = (parent: unknown, wanted: string) =>
+export const valueAt = (parent: unknown, wanted: string) =>
   Object.entries(mappingAt(parent)).find(([key]) => key.toLowerCase() === wanted)?.[1];
 
 /**
@@ -62,7 +62,7 @@ interface WrittenProject {
   interpolate(value: { text: string }): Promise<{ text: string }>;
 }
 
-/** The files as they are written, with those that they include or extend, and each `env_file` in them. */
+/** The files as they are written, with those that they include or extend, each `env_file` in them, and the names in each service's `environment`. */
 export async function readWritten(project: WrittenProject) {
   const documents: Mapping[] = [];
   const parse = ({ path, text }: ComposeFile) => {
@@ -75,16 +75,21 @@ export async function readWritten(project: WrittenProject) {
   const drop = (service: string) => {
     for (const each of envFiles) if (each.service === service) each.isDropped = true;
   };
+  const environments = new Map<string, string[]>();
   const included: Included[] = [];
   const files = await withIncluded(project.files.map(parse), project.directory);
   for (const file of files) {
     for (const [service, own] of Object.entries(mappingAt(file.content['services']))) {
-      if (own === null || OVERRIDE in mappingAt(own)) drop(service);
+      if (own === null || OVERRIDE in mappingAt(own)) {
+        drop(service);
+        environments.delete(service);
+      }
       for (const { path, definition } of await serviceLayers(service, file, read, (text) =>
         fill(text, project),
       )) {
         const directory = path === file.path ? file.directory : dirname(path);
-        const { env_file: written } = definition;
+        const { env_file: written, environment } = definition;
+        environments.set(service, mergedNames(environments.get(service) ?? [], environment));
         if (written === null || OVERRIDE in mappingAt(written)) drop(service);
         for (const each of [mappingAt(written)[OVERRIDE] ?? written ?? []].flat())
           envFiles.push({
@@ -96,7 +101,7 @@ export async function readWritten(project: WrittenProject) {
       }
     }
   }
-  return { documents, envFiles, included };
+  return { documents, envFiles, environments, included };
 
   async function withIncluded(
     parents: readonly WrittenFile[],
@@ -117,6 +122,14 @@ export async function readWritten(project: WrittenProject) {
     }
     return all;
   }
+}
+
+function mergedNames(earlier: readonly string[], environment: unknown): string[] {
+  if (Array.isArray(environment))
+    return [...earlier, ...environment.map((each) => String(each).replace(/=.*/s, ''))];
+  const later = mappingAt(environment);
+  const kept = environment === null || OVERRIDE in later ? [] : earlier;
+  return [...kept, ...Object.keys(later)].filter((name) => !(RESET in mappingAt(later[name])));
 }
 
 async function fill(text: string, project: WrittenProject): Promise<string> {

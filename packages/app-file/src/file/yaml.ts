@@ -14,6 +14,9 @@ import {
 /** Marks a mapping, or wraps an `env_file`, with Compose's tag `!override`, which replaces that of an earlier file. */
 export const OVERRIDE = '!override';
 
+/** Marks a variable that `!reset` removes from an `environment`, where null passes one on. */
+export const RESET = '!reset';
+
 /**
  * Parses what `docker compose config` prints.
  *
@@ -27,12 +30,13 @@ export function parseResolved(yaml: string, isEscaped: boolean): unknown {
   return document.toJS();
 }
 
-/** Parses a file as the user wrote it. `!reset` becomes null. Returns undefined for invalid YAML, which Compose reports. */
+/** Parses a file as the user wrote it. `!reset` becomes null, except for a variable. Returns undefined for invalid YAML, which Compose reports. */
 export function parseWritten(yaml: string): unknown {
   const document = parseKeepingText(yaml);
   visit(document, {
     Pair(_, pair, ancestors) {
-      if (isNode(pair.value) && pair.value.tag === '!reset') pair.value = new Scalar(null);
+      if (isNode(pair.value) && pair.value.tag === RESET)
+        pair.value = isVariable(ancestors) ? document.createNode({ [RESET]: true }) : new Scalar(null);
       else if (isEmptyService(pair, ancestors)) pair.value = document.createNode({});
       else if (isMap(pair.value) && pair.value.tag === OVERRIDE) pair.value.set(OVERRIDE, true);
       else if (String(pair.key) === 'env_file' && isNode(pair.value) && pair.value.tag === OVERRIDE)
@@ -44,6 +48,11 @@ export function parseWritten(yaml: string): unknown {
   } catch {
     return undefined;
   }
+}
+
+function isVariable(ancestors: readonly unknown[]): boolean {
+  const keys = ancestors.filter(isPair).map(({ key }) => String(key));
+  return keys.length === 3 && keys[0] === 'services' && keys[2] === 'environment';
 }
 
 /** Unlike `!reset`, it removes nothing. */

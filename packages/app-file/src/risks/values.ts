@@ -8,7 +8,7 @@ import {
   type Spec,
   secretPath,
 } from '@rollcall/deploy';
-import { mappingAt } from '../file/values.ts';
+import { isMapping, mappingAt } from '../file/values.ts';
 import { parseWritten } from '../file/yaml.ts';
 import type { ComposeFile } from '../source/find-files.ts';
 import { passwordRisks, type Values } from './passwords.ts';
@@ -89,7 +89,6 @@ function isLiteral(
       ? environment.find((each) => String(each).startsWith(`${name}=`))
       : mappingAt(environment)[name];
   });
-  return !String(written.findLast((value) => value !== undefined) ?? '$')
-    .replaceAll('$$', '')
-    .includes('$');
+  const last = written.findLast((value) => value !== undefined) ?? '$';
+  return !isMapping(last) && !String(last).replaceAll('$$', '').includes('$');
 }

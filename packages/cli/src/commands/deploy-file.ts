@@ -23,7 +23,7 @@ import {
   withoutProductionKeys,
   withUsableBind,
 } from '@rollcall/app-file';
-import { checkServer, HeadStart } from '@rollcall/app-file/internal';
+import { checkServer, HeadStart, withholdCredentials } from '@rollcall/app-file/internal';
 import {
   checkedPlan,
   clientAddressWarnings,
@@ -165,7 +165,7 @@ async function deployApp(
   const decision = unlocking ? await decide(state) : early;
   for (const warning of decision.warnings) progress.warn(`${warning}.`);
   const bound = await withUsableBind(placed.app, state.cluster, options['dry-run'], host);
-  const loaded = {
+  const written = {
     app: bound,
     project,
     contents,
@@ -175,6 +175,7 @@ async function deployApp(
     provenance,
     builds: prepared.builds,
   };
+  const loaded = await withholdCredentials(written, state, progress);
   const findings: Risk[] = [];
   const intend = async (images: PreparedImages['byService']): Promise<Intent> => {
     const desired = withData(await desiredApp(loaded, images, state, options, host), decision, state.history);

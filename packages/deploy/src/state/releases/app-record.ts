@@ -24,6 +24,8 @@ const appRecord = v.object({
   repository: v.optional(repository),
   /** The env files of the last deploy, which may have changed nothing, and so have no release. */
   envFiles: v.optional(v.array(v.string())),
+  /** What the last deploy did with the credentials of backups and notifications, by service and variable or path. */
+  credentials: v.optional(v.record(v.string(), v.string())),
   /** The volumes that `rollcall down` has kept, until their services are deployed again. */
   left: v.optional(serviceData),
   /** The services of the release that have finished, or that a command has removed or scaled to zero. */
