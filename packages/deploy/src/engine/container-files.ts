@@ -41,6 +41,6 @@ export interface ContainerFiles {
   keep(id: string, name: string): Promise<void>;
   /** Makes every start of a stopped container fail. Its files stay readable. */
   preventStart(id: string): Promise<void>;
-  /** The kept containers of a cluster, or of all. On a Swarm, that includes the stopped tasks in its history. */
+  /** The kept containers of a cluster, or of all. That includes the stopped tasks that a scheduler has kept. */
   kept(cluster?: string): Promise<EngineContainer[]>;
 }

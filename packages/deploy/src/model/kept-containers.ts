@@ -19,7 +19,7 @@ export interface KeptRecord {
   /** The last release in which it ran; 0 if there was none. */
   readonly release: number;
   readonly keptAt: Date;
-  /** The size of all that it has written. Undefined for a Swarm's task, which only the Swarm removes. */
+  /** The size of all that it has written. Undefined for a task, which only its scheduler removes. */
   readonly bytes: number | undefined;
 }
 

@@ -26,7 +26,7 @@ export async function readKeptContainers({ name, engine }: Place): Promise<KeptC
   return kept.sort((a, b) => b.keptAt.getTime() - a.keptAt.getTime());
 }
 
-/** Those that Rollcall has kept and may remove, which excludes a Swarm's tasks. */
+/** Those that Rollcall has kept and may remove, which excludes a scheduler's tasks. */
 export async function readRemovable(place: Place): Promise<KeptContainer[]> {
   return (await readKeptContainers(place)).filter(({ bytes }) => bytes !== undefined);
 }

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { excerptOf } from './stack-traces.ts';
+import { excerptOf, lastMessage } from './stack-traces.ts';
 
 const times = (count: number, lines: (at: number) => string | string[]) =>
   Array.from({ length: count }, (_, at) => lines(at)).flat();
@@ -153,4 +153,20 @@ it('is the last lines of a log without a trace', () => {
       },
     ),
   );
+});
+
+it.each([
+  [
+    ['Error: no key', '    at main (/app/a.js:1:1)', '    at run (node:main:2:2)', '', 'Node.js v20.1.0'],
+    'Error: no key',
+  ],
+  [
+    ['java.lang.IllegalStateException: no key', '\tat App.main(App.java:3)'],
+    'java.lang.IllegalStateException: no key',
+  ],
+  [['Traceback (most recent call last):', '  File "a.py", line 1', 'KeyError: key'], 'KeyError: key'],
+  [['Error: retrying', '    at main (/app/a.js:1:1)', 'the disk is full'], 'the disk is full'],
+  [[], undefined],
+])('finds the last message of %j', (log, message) => {
+  expect(lastMessage(log)).toBe(message);
 });

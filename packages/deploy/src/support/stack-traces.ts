@@ -32,6 +32,8 @@ const DETAIL = /^((\t|\s\s)\s*(?!\s|\| \S)|\}$|\.\.\.\d* ?\w* frames elided)/;
 const CAUSE = /^\s+(Suppressed: |Caused by: |\[cause\]: |(\S+ )?\S*(error|exception)( \[\w+\])?: )/i;
 /** Python underlines a part of the source line. */
 const UNDERLINE = /^[\s|]*[~^]+$/;
+/** Node.js, PHP and `go run` add a line to the trace of a crash. */
+const AFTER_TRACE = /^(Node\.js v\S+|\s+thrown in .+|exit status \d+)?$/;
 const EXCEPTION = /error|exception|\bpanic\b|^caused by: |\w::\w+[:)]/i;
 
 interface Trace {
@@ -56,6 +58,14 @@ export function excerptOf(log: readonly string[], count: number): string[] {
     .slice(0, EARLIER_EXCEPTIONS_MAX)
     .reverse();
   return [...earlier, ...(earlier.length > 0 ? [GAP] : []), ...visible];
+}
+
+/** The last line of a log, or the exception if the log ends with its trace. */
+export function lastMessage(log: readonly string[]): string | undefined {
+  const lines = log.map((line) => stripVTControlCharacters(line).trimEnd());
+  const [trace, previous] = findTraces(lines).reverse();
+  const isLast = trace && lines.slice(trace.end).every((line) => AFTER_TRACE.test(line));
+  return (isLast && exceptionOf(trace, lines, previous?.end ?? 0)) || log.at(-1);
 }
 
 function findTraces(lines: readonly string[]): Trace[] {

@@ -5,6 +5,7 @@ import { STOPPED_EXIT_CODE } from '../../model/finishing.ts';
 import { servesNames } from '../../model/service-names.ts';
 import { DEFAULT_SERVICE, serviceFlag } from '../../model/service-variables.ts';
 import { commandLine, msg, type Text } from '../../support/message.ts';
+import { lastMessage } from '../../support/stack-traces.ts';
 import { exitsText, readAllExits, timesText } from '../exits.ts';
 import { hasFinished } from '../finished.ts';
 import type { ReadStatus } from '../node-status.ts';
@@ -85,12 +86,15 @@ function endText({ state, exitCode, outOfMemory, restarts }: ContainerLife): str
   return state === 'restarting' ? `it keeps exiting, ${how}${timesText(restarts)}` : `it exited ${how}`;
 }
 
+/** `ps` reads these for each stopped container. */
+const TRACE_SOURCE_LINES = 100;
 const jsonLine = v.pipe(v.string(), v.parseJson(), v.object({ msg: v.string() }));
 
-/** The last line of a container's log often explains its exit. */
+/** The last line of a container's log often explains its exit, unless it is a stack frame. */
 async function withLastLine(what: string, engine: Engine, { id }: FoundContainer): Promise<string> {
-  let last: string | undefined;
-  for await (const line of engine.logs(id, { follow: false, tail: 1 })) last = line;
+  const lines: string[] = [];
+  for await (const line of engine.logs(id, { follow: false, tail: TRACE_SOURCE_LINES })) lines.push(line);
+  const last = lastMessage(lines);
   const parsed = v.safeParse(jsonLine, last);
   const line = parsed.success ? parsed.output.msg : last;
   return line === undefined ? what : `${what}: ${line}`;

@@ -10,7 +10,7 @@ const withAddress = { Aliases: ['db'], IPAMConfig: { IPv4Address: '10.0.2.9' } }
 const inspected = (Running: boolean) =>
   ({
     State: { Running },
-    Config: { Labels: containerLabels('shop', { node: 'db1', role: 'plain', spec, imageId: '' }) },
+    Config: { Labels: containerLabels('shop', { node: 'db1', role: 'plain', spec }) },
     NetworkSettings: { Networks: { back: withAddress, fixed: withAddress, manual: withAddress, clean: {} } },
   }) as unknown as Dockerode.ContainerInspectInfo;
 
