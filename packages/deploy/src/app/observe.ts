@@ -2,7 +2,7 @@ import { isStoodIn } from '../execute/in-place.ts';
 import { readBackupSeconds } from '../features/backups/records.ts';
 import { observeSharing } from '../features/gateway/observe.ts';
 import { withEqualImages } from '../features/releases/equal-images.ts';
-import { type FoundContainer, isLive } from '../model/container.ts';
+import { isLive } from '../model/container.ts';
 import { leavingContainers, plainContainers } from '../model/labels.ts';
 import { nameHolders } from '../model/name-holders.ts';
 import { balancerName } from '../model/names.ts';
@@ -48,10 +48,7 @@ export async function observe(desired: DesiredApp, context: DeployContext): Prom
     readBackupSeconds(desired, context),
   ]);
   return {
-    containers: markLostPeers(
-      await markDefects(markFinished(containers, finished), desired, context),
-      workloads,
-    ),
+    containers: markLostPeers(markFinished(containers, finished), workloads),
     leaving: leavingContainers(context),
     cluster: name,
     all: context.all,
@@ -66,19 +63,6 @@ export async function observe(desired: DesiredApp, context: DeployContext): Prom
     sharing,
     backupSeconds,
   };
-}
-
-/** A container that has done its work need not start again. */
-async function markDefects(
-  containers: readonly FoundContainer[],
-  { whole }: DesiredApp,
-  { engine }: Cluster,
-): Promise<FoundContainer[]> {
-  return await all(containers, async (each) => {
-    const defect =
-      whole === 'deploy' && !each.isFinished && !each.spec?.isJob && (await engine.defectOf?.(each));
-    return defect ? { ...each, defect } : each;
-  });
 }
 
 async function findMissingVolumes({ volumes = [] }: DesiredApp, cluster: Cluster): Promise<string[]> {

@@ -139,8 +139,6 @@ export interface Engine extends ImageStore {
   network(name: string): Promise<EngineNetwork | undefined>;
   /** Returns a container's network mode: a network name, `host`, `none` or `container:ID`. */
   networkMode(id: string): Promise<string>;
-  /** Why a container that an earlier version has created should be replaced; undefined if it can stay. */
-  defectOf?(container: Pick<EngineContainer, 'id' | 'networks'>): Promise<string | undefined>;
   platform(): Promise<EnginePlatform>;
   /** Returns the number of CPUs available to containers. */
   processors(): Promise<number>;

@@ -157,8 +157,6 @@ export interface FoundContainer {
   readonly peerIds?: readonly string[];
   /** One of those is gone, or the plan replaces it. */
   readonly losesPeer?: true;
-  /** Why the engine would now create it differently. Only the plan of an app file's deploy sets this. */
-  readonly defect?: string;
   /** The ports that port holders publish for this balancer; absent if it publishes its ports itself. */
   readonly heldPorts?: readonly HostPort[];
   /** Those of them whose holder is not running; absent if there are none. */

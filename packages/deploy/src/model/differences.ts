@@ -19,7 +19,7 @@ const SETTINGS = 'ROLLCALL_SET';
 
 /** Describes how a container differs from the desired one. The result is empty if it is up to date. */
 export function differences(
-  { spec, imageId, losesPeer, defect }: Pick<FoundContainer, 'defect' | 'losesPeer' | 'spec' | 'imageId'>,
+  { spec, imageId, losesPeer }: Pick<FoundContainer, 'losesPeer' | 'spec' | 'imageId'>,
   desired: Pick<DesiredContainer, 'spec' | 'imageId'>,
 ): string[] {
   if (!spec) return ['unreadable label'];
@@ -43,7 +43,6 @@ export function differences(
   if (!isDeepStrictEqual(spec.beforeDeploy, desired.spec.beforeDeploy)) changes.push('before-deploy');
   if (spec.isJob !== desired.spec.isJob) changes.push('runs to completion');
   if (losesPeer) changes.push('it shares a container that is replaced');
-  if (defect) changes.push(defect);
   changes.push(...extraDifferences(spec.extras, desired.spec.extras));
   return [...changes, ...runSettingsDifferences(spec, desired.spec)];
 }

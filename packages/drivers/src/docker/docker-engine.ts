@@ -244,8 +244,7 @@ export class DockerEngine extends DockerImageStore implements Engine {
     const id = await this.#create(cluster, container, async (defaults) => {
       if (!source) {
         const options = containerOptions(cluster, container, defaults);
-        const NetworkMode = (await this.networkModeFor(cluster, container)) ?? options.HostConfig.NetworkMode;
-        return { ...options, HostConfig: { ...options.HostConfig, NetworkMode, Mounts } };
+        return { ...options, HostConfig: { ...options.HostConfig, Mounts } };
       }
       const { HostConfig, ...options } = mountedOptions(cluster, container, defaults, source);
       await this.ask("create a node's volumes", this.#installer.initialize(HostConfig.Binds, source));
@@ -258,14 +257,6 @@ export class DockerEngine extends DockerImageStore implements Engine {
       throw error;
     }
     return id;
-  }
-
-  /** Undefined for the usual one, which is the container's first network. */
-  protected async networkModeFor(
-    _cluster: string,
-    _container: DesiredContainer,
-  ): Promise<string | undefined> {
-    return undefined;
   }
 
   async installRuntime(id: string, source: string): Promise<void> {

@@ -34,9 +34,7 @@ export function withVolumes(
       { IPAMConfig, Links, DriverOpts, Aliases: Aliases?.filter((alias) => alias !== shortId) },
     ] as const;
   });
-  // On a Swarm, the mode is not one of the container's networks.
-  const first = networks.find(([network]) => network === HostConfig.NetworkMode) ?? networks[0];
-  const isFirst = (network: unknown) => network === first;
+  const isFirst = ([network]: readonly [string, unknown]) => network === HostConfig.NetworkMode;
   return {
     options: {
       ...Config,

@@ -5,7 +5,7 @@ import { statsVolume } from '@rollcall/deploy/internal';
 import { certificatesVolume } from '../docker/create-options.ts';
 import type { SwarmContext } from './context.ts';
 import { SETTINGS_KEY } from './engine/swarm-engine.ts';
-import { labelOf, PREFIX_LABEL, presentTasks, REVISION_LABEL, templatesOf } from './engine/tasks.ts';
+import { presentTasks, REVISION_LABEL, templatesOf } from './engine/tasks.ts';
 import { PERMANENT_KEYS } from './keys.ts';
 import { managerProblem } from './managers.ts';
 import {
@@ -18,7 +18,6 @@ import {
   type SwarmSettings,
 } from './model.ts';
 import { stateVolume } from './services.ts';
-import { resetHistoryLimit } from './task-history.ts';
 import { versionProblems } from './versions.ts';
 import { removeServices } from './wait.ts';
 
@@ -127,6 +126,4 @@ export async function removeFromSwarm(keepsCertificates: boolean, context: Swarm
     if (host.isDrained) await engine.api.labelHost(host, drainedLabel(name), false);
     if (host.isMember) await engine.api.labelHost(host, memberLabel(name), false);
   }
-  if (neighbors.every(({ Spec }) => !labelOf(Spec.TaskTemplate, PREFIX_LABEL)))
-    await resetHistoryLimit(engine.api);
 }

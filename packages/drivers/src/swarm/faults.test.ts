@@ -43,8 +43,6 @@ function stuckSwarm() {
     cluster: 'shop',
     createService: vi.fn(),
     removeService: vi.fn(),
-    tasks: async () => tasks,
-    updateSwarm: vi.fn(),
     updateService: async (spec: ServiceSpec) => {
       service.Spec = spec;
       if (tasks.length < (spec.Mode.Replicated?.Replicas ?? 0)) tasks.push(task('c', 'two'));

@@ -32,7 +32,6 @@ import { HTTPS_SECRET, storeHttpsSecret } from './keys.ts';
 import { isActive, type SwarmSettings, whyPinned } from './model.ts';
 import { holdNames, swarmNameHolders } from './names.ts';
 import { appService, BALANCERS, findService, nodeSpec, paced } from './services.ts';
-import { raiseHistoryLimit } from './task-history.ts';
 import { scaleService, updateNodes } from './update.ts';
 import { removeServices } from './wait.ts';
 
@@ -111,17 +110,12 @@ export function swarmScheduler(desired: DesiredApp, observed: SwarmObservation, 
       return found ? steps('remove service', (context) => removeServices([found.Spec.Name], context)) : [];
     },
     settle() {
-      const raising = steps('raise history limit', ({ engine }) => raiseHistoryLimit(engine.api));
-      if (!settings) return raising;
+      if (!settings) return [];
       const uneven = unevenServices(state).map((spec) => nodeSpec(spec)?.service);
       const moves = (desired.workloads ?? [])
         .filter((each) => takes(each) && each.count > 0 && uneven.includes(each.service))
         .map(({ service }) => otherChange('spread', service, 'evenly over the hosts'));
-      return [
-        ...announced(moves, steps('spread nodes', spreadNodes)),
-        ...raising,
-        ...steps('prune', pruneSwarm),
-      ];
+      return [...announced(moves, steps('spread nodes', spreadNodes)), ...steps('prune', pruneSwarm)];
     },
     teardown: (keepsCertificates) => ({
       first: steps('remove services', (context) => removeFromSwarm(keepsCertificates, context)),

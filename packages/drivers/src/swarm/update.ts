@@ -34,7 +34,6 @@ import {
 } from './engine/tasks.ts';
 import { isActive } from './model.ts';
 import { findService, nodeSpec } from './services.ts';
-import { raiseHistoryLimit, resetHistoryLimit } from './task-history.ts';
 import { untilConverged } from './wait.ts';
 
 /**
@@ -66,11 +65,8 @@ export function serviceUpdate(
       : [];
   });
   const step = {
-    operations: [call('reset history limit', () => resetHistoryLimit(api)), ...writes, verify],
-    always: [
-      call('raise history limit', () => raiseHistoryLimit(api)),
-      call('keep logs', () => keepTaskLogs(before, context)),
-    ],
+    operations: [...writes, verify],
+    always: [call('keep logs', () => keepTaskLogs(before, context))],
   };
   if (previous.length === 0) return step;
   const subject = previous.map(({ Name }) => Name).join(', ');

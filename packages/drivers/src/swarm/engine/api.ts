@@ -1,12 +1,11 @@
 import type { Readable } from 'node:stream';
-import { isDeepStrictEqual } from 'node:util';
 import { CLUSTER_LABEL, CliError } from '@rollcall/deploy';
 import { type Docker, findCredentials, statusOf } from '@rollcall/docker';
 import { parseEndpoint } from '@rollcall/membership';
 import { callApi } from '../../docker/call-api.ts';
 import { engineError } from '../../docker/engine-error.ts';
 import { drainedLabel, memberLabel, type SwarmHost } from '../model.ts';
-import type { Node, Service, ServiceSpec, Swarm, SwarmSpec, Task } from './objects.ts';
+import type { Node, Service, ServiceSpec, Task } from './objects.ts';
 import { withPlacement } from './placement.ts';
 
 /** A cluster's part of a Swarm at one moment. */
@@ -79,7 +78,7 @@ export class SwarmApi {
       this.call<Service[]>('list its services', 'GET /services', {
         query: { filters: { label: [CLUSTER_LABEL] } },
       }),
-      this.tasks(),
+      this.call<Task[]>('list its tasks', 'GET /tasks'),
     ]);
     const services = listed.filter(({ Spec }) => Spec.Labels[CLUSTER_LABEL] === this.cluster);
     for (const { ID } of services) this.#services.add(ID);
@@ -95,11 +94,6 @@ export class SwarmApi {
       .filter((each) => !services.includes(each))
       .map((each) => ({ ...each, isRunning: running.some(({ ServiceID }) => ServiceID === each.ID) }));
     return { hosts, services, tasks: own, neighbors };
-  }
-
-  /** Those of the whole Swarm. */
-  async tasks(): Promise<Task[]> {
-    return await this.call('list its tasks', 'GET /tasks');
   }
 
   async hosts(): Promise<SwarmHost[]> {
@@ -153,24 +147,14 @@ export class SwarmApi {
     });
   }
 
-  async updateSwarm(change: (current: SwarmSpec) => SwarmSpec): Promise<void> {
-    await this.#update<Swarm>('its Swarm', '/swarm', ({ Spec }) => {
-      const body = change(Spec);
-      return isDeepStrictEqual(body, Spec) ? undefined : { body };
-    });
-  }
-
-  /** @param change returns undefined if there is nothing to write */
-  async #update<T extends Service | Node | Swarm>(
+  async #update<T extends Service | Node>(
     title: string,
     path: string,
-    change: (current: T) => Call | undefined,
+    change: (current: T) => Call,
   ): Promise<void> {
     for (let conflicts = 0; ; conflicts += 1) {
       const current = await this.call<T>(`inspect ${title}`, `GET ${path}`);
-      const changed = change(current);
-      if (!changed) return;
-      const call = { ...changed, query: { version: current.Version.Index } };
+      const call = { ...change(current), query: { version: current.Version.Index } };
       try {
         return await this.call(`update ${title}`, `POST ${path}/update`, call);
       } catch (error) {

@@ -94,14 +94,3 @@ export interface Node {
   readonly Status: { readonly State: string; readonly Addr?: string };
   readonly ManagerStatus?: { readonly Addr: string };
 }
-
-/** An update must send back the fields that are not listed here, too. */
-export interface SwarmSpec {
-  readonly Labels?: Labels;
-  readonly Orchestration?: { readonly TaskHistoryRetentionLimit?: number };
-}
-
-export interface Swarm {
-  readonly Version: { readonly Index: number };
-  readonly Spec: SwarmSpec;
-}

@@ -3,7 +3,6 @@ import {
   type ContainerCreation,
   type ContainerHealth,
   type ContainerLife,
-  containerEndpoints,
   type DesiredContainer,
   type Engine,
   type EngineContainer,
@@ -51,12 +50,6 @@ import {
 export const CONTROL_KEY = 'control-key';
 export const GOSSIP_KEY = 'gossip-key';
 export const SETTINGS_KEY = 'settings';
-/**
- * The network mode of the ordinary containers, which do not join this network. Docker connects a container's networks in
- * random order, and fails if the one in its mode is not on the host yet (`normalizeNetMode` in moby). After a boot, no
- * overlay network is, while this one stays on every host of a Swarm.
- */
-const LASTING_NETWORK = 'docker_gwbridge';
 const DETACH_TIMEOUT_MS = 10_000;
 const POLL_MS = 200;
 
@@ -123,19 +116,6 @@ export class SwarmEngine extends DockerEngine {
   /** Swarm may start a task on a host whose volume nobody has filled. */
   override async canMountRuntime(): Promise<boolean> {
     return false;
-  }
-
-  protected override async networkModeFor(
-    cluster: string,
-    container: DesiredContainer,
-  ): Promise<string | undefined> {
-    const isRestarted = !container.oneOff && containerEndpoints(container, cluster).length > 0;
-    return isRestarted && (await this.network(LASTING_NETWORK)) ? LASTING_NETWORK : undefined;
-  }
-
-  async defectOf({ id, networks }: Pick<EngineContainer, 'id' | 'networks'>): Promise<string | undefined> {
-    if (networks.length < 2 || (await this.networkMode(id)) === LASTING_NETWORK) return undefined;
-    return (await this.network(LASTING_NETWORK)) && 'it may not start after a reboot';
   }
 
   override async start(id: string): Promise<void> {

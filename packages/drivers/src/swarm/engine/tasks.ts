@@ -119,6 +119,6 @@ function common(cluster: string, template: TaskTemplate, instance: Parameters<ty
   };
 }
 
-export function slotOf({ ServiceID, Slot, NodeID }: Task): string {
+function slotOf({ ServiceID, Slot, NodeID }: Task): string {
   return `${ServiceID}.${Slot || NodeID}`;
 }
