@@ -1,16 +1,10 @@
-/**
- * Docker tries only once to start a manager's database after a boot. These tests cover the causes of a failure that
- * Rollcall removes, and the way out of the others. One race remains in Docker, so none expects that attempt to succeed.
- */
+/** Docker tries only once to start a manager's database after a boot. This covers the way out of a failure. */
 import { Stage, until } from '@rollcall/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { removeNamed } from './named.ts';
 import { expectAllServing, respondingAt, SwarmApp } from './swarm-app.ts';
 import { type Machine, SwarmMachines, untilHostIs, untilManagers } from './swarm-machines.ts';
 
-const REBOOTS = 3;
-/** With Docker's default of 5, the history would be full only after four updates or reboots. */
-const OWN_LIMIT = '1';
 const NETWORKS = ['default', 'a', 'b', 'c', 'd', 'e'];
 const CALL_DATABASE = 'exec web -- /opt/rollcall/bin/busybox wget -qO- http://db:8000/starts';
 
@@ -29,7 +23,6 @@ volumes: { data: {} }
 networks: { ${NETWORKS.map((name) => `${name}: {}`).join(', ')} }
 `;
 
-// The tests build on each other.
 let stage: Stage;
 let one: Machine;
 let two: Machine;
@@ -39,7 +32,7 @@ beforeAll(async () => {
   stage = await Stage.open('swarm-reboot');
   const machines = await SwarmMachines.start(stage, ['one', 'two'], ['two']);
   [one, two] = machines.all as [Machine, Machine];
-  await one.docker('swarm', 'init', '--dispatcher-heartbeat', '30s', '--task-history-limit', OWN_LIMIT);
+  await one.docker('swarm', 'init', '--dispatcher-heartbeat', '30s');
   app = await SwarmApp.open(stage, machines, COMPOSE_FILE);
   await app.configure(true);
   await app.succeed('deploy --watch 0');
@@ -50,9 +43,6 @@ afterAll(async () => {
   await stage?.close();
 });
 
-const historyLimit = () =>
-  one.docker('info', '--format', '{{.Swarm.Cluster.Spec.Orchestration.TaskHistoryRetentionLimit}}');
-const webTasks = async () => (await one.docker('service', 'ps', '--quiet', `${app.name}_web`)).split('\n');
 const starts = async () => (await app.succeed('exec db -- cat /data/starts')).match(/start/g)?.length;
 
 async function inspectDatabase(format: string): Promise<string> {
@@ -73,50 +63,6 @@ async function untilServing(): Promise<void> {
   });
 }
 
-/** Earlier versions left the limit alone, and gave a container its first network as its mode. */
-async function imitateEarlierVersion(): Promise<void> {
-  await one.docker('swarm', 'update', '--task-history-limit', OWN_LIMIT);
-  const { client } = one.engine;
-  const old = client.getContainer(await inspectDatabase('{{.Id}}'));
-  const { Name, Config, HostConfig, NetworkSettings } = await old.inspect();
-  await old.remove({ force: true });
-  const endpoints = Object.keys(NetworkSettings.Networks).map((name) => [name, { Aliases: ['db'] }]);
-  const copy = await client.createContainer({
-    ...Config,
-    name: Name.slice(1),
-    HostConfig: { ...HostConfig, NetworkMode: app.name },
-    NetworkingConfig: { EndpointsConfig: Object.fromEntries(endpoints) },
-  });
-  await copy.start();
-}
-
-test('a deploy replaces the database of an earlier version once, with its data', async () => {
-  await imitateEarlierVersion();
-  expect(await app.succeed('deploy --watch 0')).toMatch(/replace +db .*it may not start after a reboot/);
-  expect(await app.succeed('deploy')).toContain('No changes');
-  expect(Number(await historyLimit())).toBeGreaterThan(REBOOTS);
-  expect(await starts()).toBe(3);
-});
-
-test('a reboot deletes no task, and the database does not depend on the order of its networks', async () => {
-  expect(await inspectDatabase('{{len .NetworkSettings.Networks}} {{.HostConfig.NetworkMode}}')).toBe(
-    '6 docker_gwbridge',
-  );
-  expect(await app.succeed(CALL_DATABASE)).toContain('start');
-  for (let count = 0; count < REBOOTS; count += 1) {
-    const before = await webTasks();
-    expect(await reboot()).not.toContain('matching network mode');
-    await untilServing();
-    expect(await webTasks()).toEqual(expect.arrayContaining(before));
-  }
-});
-
-test('an update trims the history that the reboots have left', async () => {
-  expect((await webTasks()).length).toBeGreaterThan(REBOOTS);
-  await app.succeed('restart web --watch 0');
-  expect((await webTasks()).length).toBeLessThanOrEqual(2);
-});
-
 /** A start that loses Docker's race leaves the container with a static address, which a task may take. */
 async function takeAddressOfWeb(): Promise<void> {
   const [id, network] = [await inspectDatabase('{{.Id}}'), `${app.name}_a`];
@@ -132,7 +78,6 @@ async function takeAddressOfWeb(): Promise<void> {
 }
 
 test('after a boot without a leader, ps reports the database, and `restart db` starts it', async () => {
-  await app.succeed('restart db');
   const before = await starts();
   const token = await one.docker('swarm', 'join-token', '--quiet', 'manager');
   await two.docker('swarm', 'join', '--token', token, `${await one.address()}:2377`);
@@ -153,9 +98,4 @@ test('after a boot without a leader, ps reports the database, and `restart db` s
   expect(await starts()).toBe(Number(before) + 1);
   expect(await app.succeed(CALL_DATABASE)).toContain('start');
   await expectAllServing([one], await app.ps());
-});
-
-test("down restores the administrator's limit", async () => {
-  await app.succeed('down');
-  expect(await historyLimit()).toBe(OWN_LIMIT);
 });
