@@ -5,7 +5,7 @@ import { REQUESTED_FILE } from '@rollcall/schedule';
 import { unlessCollapsed } from './comparison/collapse.ts';
 import { type BackupConfig, FILES_DIRECTORY, STATE_DIRECTORY } from './config.ts';
 import { BackupError, hasCode } from './errors.ts';
-import { checkContent, checkOrigin, ownIdentity } from './lineage.ts';
+import { checkContent, checkOrigin, lastEqual, ownIdentity } from './lineage.ts';
 import { isAwaited, withLock } from './lock.ts';
 import type { Chunks } from './program.ts';
 import { readRecord, updateRecord } from './record.ts';
@@ -16,7 +16,7 @@ import { applyRetention } from './repository/retention.ts';
 import { saveDump, saveFiles, type Target } from './repository/save.ts';
 import { filesTag, listSnapshots, type StoredSnapshot, tagsOf } from './repository/snapshots.ts';
 import { makeScratch, recordingFailure, removeScratch, testIfDue } from './restore-test/run.ts';
-import type { Reason, Result } from './results.ts';
+import { isForRelease, type Reason, type Result } from './results.ts';
 import { filesIn, ignoreMissing, surveyVolumes } from './sources/files.ts';
 import { databaseOf, dumpName } from './sources/kinds.ts';
 import { otherVolumes } from './sources/other-volumes.ts';
@@ -32,6 +32,7 @@ const WAITS_MS = {
   scheduled: { response: 120_000, save: 35 * 60_000, retention: 30 * 60_000 },
   manual: { response: 40_000, save: 5 * 60_000, retention: 0 },
   deploy: { response: 40_000, save: 60_000, retention: 0 },
+  rehearsal: { response: 40_000, save: 60_000, retention: 0 },
 };
 
 interface Request {
@@ -80,7 +81,11 @@ async function backUpAlone(
   if (latest && !force) checkOrigin(identity, latest);
   const guarded = latest?.lineage === identity.lineage && !force ? latest : undefined;
   const startedAt = performance.now();
-  const { content, warnings, damaged, save } = await openSource(config, signal, guarded);
+  const { content, warnings, damaged, save } = await openSource(
+    config,
+    signal,
+    guarded && lastEqual(identity, earlier),
+  );
   if (guarded) await rejectNewDamage(restic, guarded.id, damaged);
   // Each kind measures its content in its own way, but an empty source is empty in all of them.
   if (latest && !force && (latest.kind === source.kind || content === 'none'))
@@ -122,7 +127,7 @@ async function backUpAlone(
   // Retention must not replace the snapshots that have those files.
   if (others.status === 'rejected') throw others.reason;
   // A deploy has what it needs, and the next scheduled backup raises the alert.
-  if (damage && reason === 'deploy')
+  if (damage && isForRelease(reason))
     return {
       snapshot,
       warnings: [...warnings, 'This snapshot is whole, but the repository is damaged.'],

@@ -14,6 +14,8 @@ const identitySchema = v.object({
   lineage: v.string(),
   /** The ID of the one snapshot from another origin that this server may follow. */
   follows: v.optional(v.string()),
+  /** The ID of the snapshot whose data was restored at that time. */
+  restored: v.optional(v.string()),
 });
 
 type Identity = v.InferOutput<typeof identitySchema>;
@@ -26,7 +28,17 @@ export async function ownIdentity(): Promise<Identity> {
 
 /** Lets this server follow `latest`, with the data of `restored`, or else as a new lineage. */
 export async function adopt(latest?: Snapshot, restored?: Snapshot): Promise<void> {
-  await store({ ...(await ownIdentity()), lineage: restored?.lineage ?? randomId(), follows: latest?.id });
+  const lineage = restored?.lineage ?? randomId();
+  await store({ ...(await ownIdentity()), lineage, follows: latest?.id, restored: restored?.id });
+}
+
+/** The snapshot that the data was last equal to. @param earlier the newest first */
+export function lastEqual(
+  { follows, restored }: Identity,
+  earlier: readonly StoredSnapshot[],
+): StoredSnapshot | undefined {
+  const [latest] = earlier;
+  return restored && latest?.id === follows ? earlier.find(({ id }) => id === restored) : latest;
 }
 
 export function checkOrigin({ origin, follows }: Identity, latest: StoredSnapshot): void {

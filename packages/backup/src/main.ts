@@ -27,7 +27,7 @@ import { exportLive, exportSnapshot } from './transfer/export.ts';
 import { receive } from './transfer/receive.ts';
 
 const USAGE =
-  'expected verify, list, backup, hold, unlock, restic ARGUMENTS, adopt [SNAPSHOT [LATEST]], fetch SNAPSHOT DIRECTORY, receive NAME DIRECTORY, load DIRECTORY, compare DIRECTORY or export [SNAPSHOT]';
+  'expected verify, list, backup [REASON], hold, unlock, restic ARGUMENTS, adopt [SNAPSHOT [LATEST]], fetch SNAPSHOT DIRECTORY, receive NAME DIRECTORY, load DIRECTORY, compare DIRECTORY or export [SNAPSHOT]';
 
 const words = process.argv.slice(2);
 const { values, positionals } = parseArgs({
@@ -108,7 +108,8 @@ async function execute(restic: Restic, config: BackupConfig): Promise<Result<Sub
     };
   }
   if (subcommand === 'backup') {
-    const reason = v.parse(v.picklist(REASONS), values.reason);
+    // Earlier versions ignore the argument, so `--reason` can name one that they know.
+    const reason = v.parse(v.picklist(REASONS), first ?? values.reason);
     const { warnings, ...result } = await backUp(restic, config, { reason, force: values.force, signal });
     return { ...result, warnings: warnings.map((each) => redact(each)) };
   }

@@ -4,7 +4,10 @@ import * as v from 'valibot';
 import { STATE_DIRECTORY } from './config.ts';
 import { BACKUP_ERRORS, type BackupErrorCode } from './errors.ts';
 
-export const REASONS = ['scheduled', 'manual', 'deploy'] as const;
+export const REASONS = ['scheduled', 'manual', 'deploy', 'rehearsal'] as const;
+
+/** A release waits for such a backup, so it leaves the upkeep of the repository to the others. */
+export const isForRelease = (reason: string) => reason === 'deploy' || reason === 'rehearsal';
 
 const snapshot = v.object({
   id: v.string(),

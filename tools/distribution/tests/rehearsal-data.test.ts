@@ -87,4 +87,5 @@ test('after an import, it takes a backup however slow that is', async () => {
   await write([NOTE, UNIQUE]);
   expect(await rehearse('--skip-backup')).toMatch(/may be from before a restore or an import.*exit 1\n$/s);
   expect(await rehearse()).toMatch(/is duplicated.*taken for this rehearsal.*exit 1\n$/s);
+  expect(await app.terminal.run('rollcall backups db --json')).toMatch(/"reason": ?"rehearsal"/);
 });

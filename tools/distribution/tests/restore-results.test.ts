@@ -59,7 +59,7 @@ test('a command that fails with exit code 0 replaces nothing', async () => {
 
 test('a command that discards a dump of one row fails the check, unless it is partial', async () => {
   expect(await restore('db --check')).toMatch(
-    /most of its data is missing.*restore\s+db\s+--partial.*exit 1\n$/s,
+    /most of its data is missing.*restore\s+with\s+--partial.*exit 1\n$/s,
   );
   expect(await restore('db --check --partial')).toMatch(/not restored in db: most of the data.*exit 0\n$/s);
 });
@@ -76,6 +76,15 @@ test("pg_restore and the guide's commands for Redis restore the same snapshots",
   expect(await app.rollcall('backup cache')).toMatch(/has become empty.*5001 keys.*only 0.*exit 1\n$/s);
   expect(await restore('')).toMatch(/5001 of 5001 keys.*exit 0\n$/s);
   expect([await redis('dbsize'), await app.sql('TABLE notes')]).toEqual(['5001\n', 'saved\n']);
+});
+
+test('the backup after a restore is compared with the restored snapshot, not with a larger one since', async () => {
+  const backUp = async () => /backed up as (\w+)/.exec(await app.rollcall('backup cache'))?.[1];
+  const small = await backUp();
+  await addKeys('junk', 100_000);
+  expect(await backUp()).toBeDefined();
+  expect(await restore(`cache --snapshot ${small}`)).toMatch(/5001 of 5001 keys.*exit 0\n$/s);
+  expect(await app.rollcall('backup cache')).toMatch(DONE);
 });
 
 test('keys that have expired are missed by neither a restore nor a backup', async () => {

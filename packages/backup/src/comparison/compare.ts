@@ -42,7 +42,7 @@ export async function compareWithDump(
   { isUpload, signal }: { readonly isUpload: boolean; readonly signal: AbortSignal },
 ): Promise<string> {
   const directory = dirname(file);
-  const { initial = {}, output } = await readNotes(directory);
+  const { initial, output } = await readNotes(directory);
   const deadline = performance.now() + READING.leastMs + (await stat(file)).size / READING.bytesPerMs;
   let restored: Measure | undefined;
   while (!restored) {
@@ -55,7 +55,12 @@ export async function compareWithDump(
   }
   // It comes last, so that a key which expires meanwhile is not missed.
   const snapshot = await server.measure(createReadStream(file), directory);
-  return accepted(judgeRestore({ snapshot, initial, restored, isUpload }), output);
+  if (isUpload && !initial && !('key' in snapshot))
+    throw new BackupError(
+      'NOT_COMPARED',
+      'The backup node is of an earlier version. Run `rollcall upgrade` first.',
+    );
+  return accepted(judgeRestore({ snapshot, initial: initial ?? {}, restored, isUpload }), output);
 }
 
 export function accepted({ isLost, text }: Verdict, output?: string): string {

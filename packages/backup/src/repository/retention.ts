@@ -3,7 +3,7 @@
 import * as v from 'valibot';
 import type { BackupConfig, Keep } from '../config.ts';
 import { BackupError, hasCode } from '../errors.ts';
-import type { Snapshot } from '../results.ts';
+import { isForRelease, type Snapshot } from '../results.ts';
 import { diagnose } from './diagnosis.ts';
 import type { Restic } from './restic.ts';
 import { filesTag, type StoredSnapshot } from './snapshots.ts';
@@ -39,7 +39,7 @@ export async function applyRetention(
     const { stderr } = await restic.runLocked(['forget', ...ids, ...files], waitMs);
     if (stderr.includes('unable to remove')) throw new BackupError(diagnose(stderr), stderr);
     // A deploy does not wait for what the next scheduled backup does anyway.
-    if (saved.reason !== 'deploy' || !earlier.some(({ reason }) => reason === 'scheduled'))
+    if (!isForRelease(saved.reason) || !earlier.some(({ reason }) => reason === 'scheduled'))
       await restic.runLocked(['prune'], waitMs);
     return [];
   } catch (error) {

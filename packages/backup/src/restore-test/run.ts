@@ -11,6 +11,7 @@ import { findDamage, readBack } from '../repository/integrity.ts';
 import type { Target } from '../repository/save.ts';
 import type { StoredSnapshot } from '../repository/snapshots.ts';
 import { distinctBytes, download } from '../restore.ts';
+import { isForRelease } from '../results.ts';
 import { dumpName } from '../sources/kinds.ts';
 import { shortage, watchingSpace } from '../space.ts';
 import { loadIntoScratch } from './scratch-server.ts';
@@ -43,7 +44,7 @@ export async function testIfDue(
     await updateRecord({ failure: undefined });
     return false;
   }
-  if (snapshot.reason === 'deploy') return failure !== undefined;
+  if (isForRelease(snapshot.reason)) return failure !== undefined;
   const isScheduled = snapshot.reason === 'scheduled';
   const isDue = isScheduled && Math.abs(Date.now() - at) > TEST_INTERVALS[restoreTest] * DAY_MS - SLACK_MS;
   if (!isDue && !failure) return false;

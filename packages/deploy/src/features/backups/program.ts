@@ -104,9 +104,10 @@ function adviceFor(reason: BackupErrorCode, output: string, job: string, service
       'To load what can be loaded of a PostgreSQL or MySQL dump, and list the rest, add --partial.',
     DATA_LOST: [
       `Check that ${service} keeps its data in a volume. A custom restore command must log in, read stdin, and exit with an error if it fails.`,
-      msg`If the data has expired or is not needed, ${suggest(`restore ${service} --partial`)} accepts the result.`,
+      'If the data has expired or is not needed, a restore with --partial accepts the result.',
     ],
-    NOT_COMPARED: msg`The dump must also work on the restored server, which has no network. To go without the comparison, run ${suggest(`restore ${service} --partial`)}.`,
+    NOT_COMPARED:
+      'The dump must also work on the restored server, which has no network. A restore with --partial goes without the comparison.',
     WRONG_PASSWORD:
       "Check x-rollcall.backup.password. To change a repository's password, run `restic key add` first.",
     KEY_MISMATCH:

@@ -107,11 +107,11 @@ export class Copy {
         const running = isCustom ? await this.start(each) : server;
         const { spec: client } = await this.#client(dump);
         const comparison = { client: { spec: withDownload(client, index), imageId }, directory: DOWNLOAD };
-        const { summaries } = await this.whileRunning(service, running, (signal) =>
-          compareRestored(comparison, { ...context, signal }),
+        const { summaries, omitted: unknown } = await this.whileRunning(service, running, (signal) =>
+          compareRestored({ ...comparison, isOptional: true }, { ...context, signal }),
         );
         context.progress.done(service, `copied: ${[summary, ...summaries].join('; ')}`);
-        notes.push(...omitted.map((text) => `The copy of ${service} lacks ${text}`));
+        notes.push(...[...omitted, ...unknown].map((text) => `The copy of ${service} lacks ${text}`));
         await context.engine.exec(sandbox.guard.id, ['find', guardPath(index), '-mindepth', '1', '-delete']);
       } else await this.start(each);
     }

@@ -16,6 +16,9 @@ import { listSnapshots } from '../backups/program.ts';
 /** The kinds whose tables a rehearsal compares. */
 export const SQL_KINDS = ['postgres', 'mysql', 'sqlite'];
 
+/** With a reason of their own, rehearsals do not displace the snapshot from before a migration. */
+const FOR_REHEARSAL = ['--reason', 'deploy', 'rehearsal'];
+
 type RunningBackup = Backup & { readonly imageId: string };
 
 export interface ChosenSnapshot {
@@ -71,7 +74,7 @@ export async function chooseSnapshots(
     if (newest && !doubt) chosen.push({ backup, snapshot: newest, isFresh: false });
     else if (skipsBackups) throw unusable(service, doubt);
     else {
-      const snapshot = await takeBackup(backup, ['--reason', 'deploy'], context).catch(
+      const snapshot = await takeBackup(backup, FOR_REHEARSAL, context).catch(
         advising('To rehearse on the newest snapshots instead, add --skip-backup.'),
       );
       chosen.push({ backup, snapshot, isFresh: true });

@@ -2,6 +2,7 @@
 
 import type { StepContext } from '../../execute/step-context.ts';
 import type { DesiredContainer } from '../../model/container.ts';
+import { isRecoverable } from '../../model/errors.ts';
 import type { DeployContext } from '../../state/context.ts';
 import { BackupFailure, runBackupProgram } from '../backups/program.ts';
 
@@ -13,11 +14,13 @@ interface Comparison {
   readonly isUpload?: boolean;
   /** A failure is only an omission. */
   readonly isPartial?: boolean;
+  /** So is a comparison that could not be made. */
+  readonly isOptional?: boolean;
 }
 
 /** @throws BackupFailure */
 export async function compareRestored(
-  { client, directory, isUpload, isPartial }: Comparison,
+  { client, directory, isUpload, isPartial, isOptional }: Comparison,
   context: DeployContext & Pick<StepContext, 'imageOf'>,
 ): Promise<{ readonly summaries: string[]; readonly omitted: string[] }> {
   const { spec } = client;
@@ -32,9 +35,11 @@ export async function compareRestored(
     });
     return { summaries: [summary], omitted: [] };
   } catch (error) {
-    if (!isPartial || !(error instanceof BackupFailure)) throw error;
-    const what =
-      error.reason === 'DATA_LOST' ? 'most of the data' : 'an unknown part, because the comparison failed';
-    return { summaries: [], omitted: [`${what}. ${error.details.slice(0, 3).join(' ')}`] };
+    if (!isRecoverable(error) || context.signal.aborted) throw error;
+    const isLost = error instanceof BackupFailure && error.reason === 'DATA_LOST';
+    if (!(isPartial || (isOptional && !isLost))) throw error;
+    const details = error instanceof BackupFailure ? error.details.slice(0, 3).join(' ') : error.message;
+    const what = isLost ? 'most of the data' : 'an unknown part, because the comparison failed';
+    return { summaries: [], omitted: [`${what}. ${details}`] };
   }
 }
