@@ -29,7 +29,7 @@ export function findCredentials(
     const urls =
       typeof written === 'string' ? [written] : ['url', 'heartbeat'].map((key) => valueAt(written, key));
     return [
-      ...usedBy(NOTIFY, urls.flatMap(variablesIn)),
+      ...usedBy(NOTIFY, urls.map(withoutHost).flatMap(variablesIn)),
       ...usedBy(PASSWORD, variablesIn(valueAt(valueAt(top, 'backup'), 'password'))),
     ];
   });
@@ -54,6 +54,11 @@ export function findCredentials(
 
 function usedBy(use: string, texts: readonly (string | undefined)[]): [string, string][] {
   return texts.flatMap((text) => (text ? [[text, use]] : []));
+}
+
+/** In `https://ntfy.${DOMAIN}/topic`, the variable is no secret, and the app probably needs it. */
+function withoutHost(url: unknown): string {
+  return String(url ?? '').replace(/^(https?:\/\/([^/]*@)?)[^/]*\//i, '$1/');
 }
 
 /** In `${NAME:+text}`, the variable only selects the text. */
@@ -99,7 +104,8 @@ export function judgeCredentials(
     if (!use || value === '') return [];
     const finding = found(name, use);
     if (named?.includes(name)) return [{ ...finding, outcome: 'named' }];
-    const isKept = deployed.has(name) && (recorded[finding.key] ?? 'passed') === 'passed';
+    // The container of a finished job may have been pruned, so the record comes first.
+    const isKept = (recorded[finding.key] ?? (deployed.has(name) && 'passed')) === 'passed';
     return [{ ...finding, outcome: named && variables.has(name) && !isKept ? 'withheld' : 'passed' }];
   });
   const inFiles = [...files].flatMap(([path, content]): Finding[] => {

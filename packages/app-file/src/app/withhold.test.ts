@@ -91,6 +91,17 @@ it('keeps the variables that an app already has, and explains once how to withho
   expect(await deploy(next)).toMatchObject({ names, output: '' });
 });
 
+it('keeps them for a job whose container was pruned', async () => {
+  const { names, next } = await deploy({ before: ENV });
+  expect((await deploy({ recorded: next.recorded })).names).toBe(names);
+});
+
+it('does not withhold a variable in the host name of a URL', async () => {
+  const notify = 'x-rollcall: { notify: "https://ntfy.$DOMAIN/$TOPIC" }';
+  const env = { DOMAIN: 'example.com', TOPIC: 'secret' };
+  expect((await deploy({ files: [WEB, notify], env })).names).toBe('DOMAIN');
+});
+
 it('does not count an empty variable as one that the app has', async () => {
   expect((await deploy({ before: { PW: '', HOOK: '' } })).names).toBe('LIVE,REGION');
 });
