@@ -7,6 +7,7 @@ import { History } from '../../state/releases/history.ts';
 import type { ReleasedService } from '../../state/releases/release.ts';
 import { abbreviate } from '../../support/message.ts';
 import { compareWithRelease, downError, downText } from './down-services.ts';
+import { FailedChange } from './outcome.ts';
 
 /**
  * Reports the services that are down after a change, and records those that need no container. Call it under the lock.
@@ -30,8 +31,13 @@ export async function requireServices(desired: DesiredApp, context: DriverContex
   const isCovered = ({ service }: { readonly service: string }) =>
     coversApp || (whole !== undefined && countOf(service) !== undefined);
   if (down.some(isCovered)) {
-    const names = abbreviate(down.map(({ service }) => service));
-    throw downError(down, `the change is complete, but ${context.name} runs without ${names}`);
+    const names = down.map(({ service }) => service);
+    const error = downError(
+      down,
+      `the change is complete, but ${context.name} runs without ${abbreviate(names)}`,
+    );
+    // With the names, the webhook does not take this for a rollback.
+    throw new FailedChange(error, error.adviceText, names, false);
   }
   for (const each of down) context.progress.warn(downText(each));
 }
